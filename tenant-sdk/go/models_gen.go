@@ -847,7 +847,7 @@ type Endpoints struct {
 type Event struct {
 	// In lists and streams: send it as `after` to go on behind this event. It is opaque, and does not expire.
 	Cursor string `json:"cursor,omitzero"`
-	// The details. Which members it has depends on the type.
+	// The details. Which fields it has depends on the type.
 	Data EventData `json:"data"`
 	// Always `application/json`.
 	Datacontenttype string `json:"datacontenttype"`
@@ -865,7 +865,7 @@ type Event struct {
 	Type string `json:"type"`
 }
 
-// EventData is the details of an event. Which members it has depends on the event's type.
+// EventData is the details of an event. Which fields it has depends on the event's type.
 type EventData struct {
 	// Its IP address.
 	Address string `json:"address,omitzero"`
@@ -925,7 +925,7 @@ const (
 	EventLogOn  EventLog = "on"
 )
 
-// EventResend says where in the event log a webhook is to go on. It has one member at most; without any, that is the
+// EventResend says where in the event log a webhook is to go on. It has one field at most; without any, that is the
 // oldest event.
 type EventResend struct {
 	// Behind the event with this `cursor`.
@@ -963,7 +963,8 @@ type EventWebhookPut struct {
 	Format WebhookFormat `json:"format,omitzero"`
 	// Headers for each request, such as `Authorization`: at most 16, with 8,192 bytes together. Their values are never
 	// shown. `{}` removes all. If this is null or absent, the webhook keeps its headers; then `url` must keep its scheme,
-	// host and port.
+	// host and port. Headers of the connection, such as `Host`, cannot be set, nor can `Content-*`, `Proxy-*`, `Webhook-*`
+	// and `X-Forwarded-*`.
 	Headers map[string]Secret `json:"headers,omitzero"`
 	// Its address: `https://…`. A caller who may not change the webhook gets `[redacted]` in place of the path and the
 	// query. Writing that form back keeps the address.
@@ -984,7 +985,7 @@ type EventWebhookStatus struct {
 	NodesMissing int64 `json:"nodes_missing"`
 }
 
-// FieldError is one wrong member of a body.
+// FieldError is one wrong field of a body.
 type FieldError struct {
 	// A fixed code.
 	Code string `json:"code"`
@@ -1159,7 +1160,7 @@ type Integration struct {
 	FormerSecretExpiresAt time.Time `json:"former_secret_expires_at,omitzero"`
 	// HTTP: the names of the headers that were given in `headers`.
 	HeaderNames []string `json:"header_names,omitzero"`
-	// After a restore: the members of the target that must be given again before it can run.
+	// After a restore: the fields of the target that must be given again before it can run.
 	MissingSecrets []string `json:"missing_secrets,omitzero"`
 	// Whether messages wait in the backlog.
 	Paused bool `json:"paused"`
@@ -1169,7 +1170,7 @@ type Integration struct {
 	SigningSecret Secret `json:"signing_secret,omitzero"`
 	// What it does, as in its status. Only lists have it.
 	State IntegrationState `json:"state,omitzero"`
-	// The write-only members of the target that have a value, such as `password`.
+	// The write-only fields of the target that have a value, such as `password`.
 	StoredSecrets []string `json:"stored_secrets,omitzero"`
 	// The system at the other end, without its secrets.
 	Target IntegrationTarget `json:"target"`
@@ -1306,7 +1307,7 @@ type IntegrationStatus struct {
 	State IntegrationState `json:"state"`
 }
 
-// IntegrationTarget is the system at the other end of an integration. It has exactly one member, which cannot be
+// IntegrationTarget is the system at the other end of an integration. It has exactly one field, which cannot be
 // exchanged for another.
 //
 // Secrets are write-only. One that is omitted is kept, unless the server or the way to verify it has changed: then it
@@ -2005,7 +2006,7 @@ type NodeData struct {
 	Sessions int64 `json:"sessions"`
 }
 
-// NodeResources says what a node uses of its machine. A member is missing if the node cannot measure it.
+// NodeResources says what a node uses of its machine. A field is missing if the node cannot measure it.
 type NodeResources struct {
 	// The CPU time of its process over five seconds, of the cores that it may use. 1,000 is one core.
 	CpuMillicores *ResourceUsage `json:"cpu_millicores,omitzero"`
@@ -2555,7 +2556,7 @@ type Problem struct {
 	CurrentETag string `json:"current_etag,omitzero"`
 	// What is wrong with this request, and what would be right.
 	Detail string `json:"detail"`
-	// Each wrong member of the body; empty for other refusals.
+	// Each wrong field of the body; empty for other refusals.
 	Errors []FieldError `json:"errors,omitzero"`
 	// The path that was asked for.
 	Instance string `json:"instance"`
@@ -3154,7 +3155,7 @@ type SignUpSettings struct {
 	SignUpsPerDay int64 `json:"sign_ups_per_day"`
 }
 
-// SignUpSettingsPut is the body of PUT /v1/platform/sign-up. A member that is left out gets its default.
+// SignUpSettingsPut is the body of PUT /v1/platform/sign-up. A field that is left out gets its default.
 type SignUpSettingsPut struct {
 	// Whether sign-up is open. That needs `--public-url`, and mail or a provider that is bound to no organization.
 	Enabled bool `json:"enabled"`
@@ -3716,7 +3717,7 @@ type TokenIssuerPut struct {
 	VariableClaims []string `json:"variable_claims,omitzero"`
 }
 
-// TraceRecord is one thing that a trace shows. Members that do not apply are absent.
+// TraceRecord is one thing that a trace shows. Fields that do not apply are absent.
 type TraceRecord struct {
 	// When, by the clock of its node.
 	At time.Time `json:"at"`

@@ -1348,7 +1348,7 @@ class Endpoints(TypedDict):
 
 
 class EventData(TypedDict):
-    """The details of an event. Which members it has depends on the event's type."""
+    """The details of an event. Which fields it has depends on the event's type."""
 
     address: NotRequired[str]
     """Its IP address."""
@@ -1410,7 +1410,7 @@ class Event(TypedDict):
     cursor: NotRequired[str]
     """In lists and streams: send it as `after` to go on behind this event. It is opaque, and does not expire."""
     data: EventData
-    """The details. Which members it has depends on the type."""
+    """The details. Which fields it has depends on the type."""
     datacontenttype: str
     """Always `application/json`."""
     id: str
@@ -1432,7 +1432,7 @@ EventLog: TypeAlias = Literal["off", "on"]
 
 
 class EventResend(TypedDict):
-    """Where in the event log a webhook is to go on. It has one member at most; without any, that is the oldest
+    """Where in the event log a webhook is to go on. It has one field at most; without any, that is the oldest
     event.
     """
 
@@ -1503,7 +1503,8 @@ class EventWebhookPut(TypedDict):
     headers: NotRequired[dict[str, Secret] | None]
     """Headers for each request, such as `Authorization`: at most 16, with 8,192 bytes together. Their values are
     never shown. `{}` removes all. If this is null or absent, the webhook keeps its headers; then `url` must
-    keep its scheme, host and port.
+    keep its scheme, host and port. Headers of the connection, such as `Host`, cannot be set, nor can
+    `Content-*`, `Proxy-*`, `Webhook-*` and `X-Forwarded-*`.
     """
     url: str
     """Its address: `https://…`. A caller who may not change the webhook gets `[redacted]` in place of the path
@@ -1570,7 +1571,7 @@ class EventWebhookStatus(TypedDict):
 
 
 class FieldError(TypedDict):
-    """One wrong member of a body."""
+    """One wrong field of a body."""
 
     code: str
     """A fixed code."""
@@ -1831,7 +1832,7 @@ class PostgresqlTarget(TypedDict):
 
 
 class IntegrationTarget(TypedDict):
-    """The system at the other end of an integration. It has exactly one member, which cannot be exchanged for
+    """The system at the other end of an integration. It has exactly one field, which cannot be exchanged for
     another.
 
     Secrets are write-only. One that is omitted is kept, unless the server or the way to verify it has
@@ -1880,7 +1881,7 @@ class Integration(TypedDict):
     header_names: NotRequired[list[str]]
     """HTTP: the names of the headers that were given in `headers`."""
     missing_secrets: NotRequired[list[str]]
-    """After a restore: the members of the target that must be given again before it can run."""
+    """After a restore: the fields of the target that must be given again before it can run."""
     paused: bool
     """Whether messages wait in the backlog."""
     paused_reason: NotRequired[str]
@@ -1890,7 +1891,7 @@ class Integration(TypedDict):
     state: NotRequired[IntegrationState]
     """What it does, as in its status. Only lists have it."""
     stored_secrets: NotRequired[list[str]]
-    """The write-only members of the target that have a value, such as `password`."""
+    """The write-only fields of the target that have a value, such as `password`."""
     target: IntegrationTarget
     """The system at the other end, without its secrets."""
 
@@ -2634,7 +2635,7 @@ class ResourceUsage(TypedDict):
 
 
 class NodeResources(TypedDict):
-    """What a node uses of its machine. A member is missing if the node cannot measure it."""
+    """What a node uses of its machine. A field is missing if the node cannot measure it."""
 
     cpu_millicores: NotRequired[ResourceUsage]
     """The CPU time of its process over five seconds, of the cores that it may use. 1,000 is one core."""
@@ -3299,7 +3300,7 @@ class Problem(TypedDict):
     detail: str
     """What is wrong with this request, and what would be right."""
     errors: NotRequired[list[FieldError]]
-    """Each wrong member of the body; empty for other refusals."""
+    """Each wrong field of the body; empty for other refusals."""
     instance: str
     """The path that was asked for."""
     missing_scope: NotRequired[str | None]
@@ -3927,7 +3928,7 @@ class SignUpSettings(TypedDict):
 
 
 class SignUpSettingsPut(TypedDict):
-    """`PUT /v1/platform/sign-up`. A member that is left out gets its default."""
+    """`PUT /v1/platform/sign-up`. A field that is left out gets its default."""
 
     enabled: bool
     """Whether sign-up is open. That needs `--public-url`, and mail or a provider that is bound to no
@@ -4558,7 +4559,7 @@ class Token(TypedDict):
 
 
 class TraceRecord(TypedDict):
-    """One thing that a trace shows. Members that do not apply are absent."""
+    """One thing that a trace shows. Fields that do not apply are absent."""
 
     at: str
     """When, by the clock of its node."""

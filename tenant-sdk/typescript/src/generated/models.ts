@@ -1101,7 +1101,7 @@ export type ErrorCode = string;
 export interface Event {
   /** In lists and streams: send it as `after` to go on behind this event. It is opaque, and does not expire. */
   cursor?: string | undefined;
-  /** The details. Which members it has depends on the type. */
+  /** The details. Which fields it has depends on the type. */
   data: EventData;
   /** Always `application/json`. */
   datacontenttype: string;
@@ -1119,7 +1119,7 @@ export interface Event {
   type: string;
 }
 
-/** The details of an event. Which members it has depends on the event's type. */
+/** The details of an event. Which fields it has depends on the event's type. */
 export interface EventData {
   /** Its IP address. */
   address?: string | undefined;
@@ -1175,7 +1175,7 @@ export interface EventData {
 /** Records when clients connect and disconnect, and when each was last seen. */
 export type EventLog = "off" | "on";
 
-/** Where in the event log a webhook is to go on. It has one member at most; without any, that is the oldest event. */
+/** Where in the event log a webhook is to go on. It has one field at most; without any, that is the oldest event. */
 export interface EventResend {
   /** Behind the event with this `cursor`. */
   after?: string | undefined;
@@ -1235,7 +1235,8 @@ export interface EventWebhookPut {
   /**
    * Headers for each request, such as `Authorization`: at most 16, with 8,192 bytes together. Their values are
    * never shown. `{}` removes all. If this is null or absent, the webhook keeps its headers; then `url` must keep
-   * its scheme, host and port.
+   * its scheme, host and port. Headers of the connection, such as `Host`, cannot be set, nor can `Content-*`,
+   * `Proxy-*`, `Webhook-*` and `X-Forwarded-*`.
    */
   headers?: Record<string, Secret> | null | undefined;
   /**
@@ -1259,7 +1260,7 @@ export interface EventWebhookStatus {
   nodes_missing: number;
 }
 
-/** One wrong member of a body. */
+/** One wrong field of a body. */
 export interface FieldError {
   /** A fixed code. */
   code: string;
@@ -1442,7 +1443,7 @@ export interface Integration {
   former_secret_expires_at?: string | undefined;
   /** HTTP: the names of the headers that were given in `headers`. */
   header_names?: string[] | undefined;
-  /** After a restore: the members of the target that must be given again before it can run. */
+  /** After a restore: the fields of the target that must be given again before it can run. */
   missing_secrets?: string[] | undefined;
   /** Whether messages wait in the backlog. */
   paused: boolean;
@@ -1452,7 +1453,7 @@ export interface Integration {
   signing_secret?: Secret | undefined;
   /** What it does, as in its status. Only lists have it. */
   state?: IntegrationState | undefined;
-  /** The write-only members of the target that have a value, such as `password`. */
+  /** The write-only fields of the target that have a value, such as `password`. */
   stored_secrets?: string[] | undefined;
   /** The system at the other end, without its secrets. */
   target: IntegrationTarget;
@@ -1583,8 +1584,7 @@ export interface IntegrationStatus {
 }
 
 /**
- * The system at the other end of an integration. It has exactly one member, which cannot be exchanged for
- * another.
+ * The system at the other end of an integration. It has exactly one field, which cannot be exchanged for another.
  *
  * Secrets are write-only. One that is omitted is kept, unless the server or the way to verify it has changed:
  * then it must be given again. An empty one is removed.
@@ -2330,7 +2330,7 @@ export interface NodeData {
   sessions: number;
 }
 
-/** What a node uses of its machine. A member is missing if the node cannot measure it. */
+/** What a node uses of its machine. A field is missing if the node cannot measure it. */
 export interface NodeResources {
   /** The CPU time of its process over five seconds, of the cores that it may use. 1,000 is one core. */
   cpu_millicores?: ResourceUsage | undefined;
@@ -2983,7 +2983,7 @@ export interface Problem {
   current_etag?: string | null | undefined;
   /** What is wrong with this request, and what would be right. */
   detail: string;
-  /** Each wrong member of the body; empty for other refusals. */
+  /** Each wrong field of the body; empty for other refusals. */
   errors?: FieldError[] | undefined;
   /** The path that was asked for. */
   instance: string;
@@ -3657,7 +3657,7 @@ export interface SignUpSettings {
   sign_ups_per_day: number;
 }
 
-/** `PUT /v1/platform/sign-up`. A member that is left out gets its default. */
+/** `PUT /v1/platform/sign-up`. A field that is left out gets its default. */
 export interface SignUpSettingsPut {
   /** Whether sign-up is open. That needs `--public-url`, and mail or a provider that is bound to no organization. */
   enabled: boolean;
@@ -4270,7 +4270,7 @@ export type TokenText = string;
 /** A topic filter. A level may be `{username}`, `{client_id}`, `{label.NAME}` or `{claim.NAME}`. */
 export type TopicFilter = string;
 
-/** One thing that a trace shows. Members that do not apply are absent. */
+/** One thing that a trace shows. Fields that do not apply are absent. */
 export interface TraceRecord {
   /** When, by the clock of its node. */
   at: string;

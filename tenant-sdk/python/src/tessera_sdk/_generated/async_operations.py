@@ -40,6 +40,10 @@ class AsyncOperations:
         minutes for an account, or 50 from a network address, the response is 429. A user with a second factor
         also needs `second_factor_code`: without it, the right password gets 401 `second_factor_needed`.
 
+        After 5 wrong codes in 10 minutes, or 20 in 24 hours, the response is 429. Wrong recovery codes are
+        counted apart. A code is accepted once. A user has at most 20 sessions: a further one ends the one that
+        was idle longest. 503 `overloaded`: too many passwords wait to be checked.
+
         `POST /v1/login`
 
         Args:
@@ -53,7 +57,7 @@ class AsyncOperations:
         """Begins the sign-in of a program, which its user approves in a browser.
 
         It needs the header `Origin` with the public URL of the installation. A network address can begin 60 in
-        ten minutes.
+        ten minutes. While 10,000 sign-ins wait in the whole installation, the response is 503.
 
         `POST /v1/login/browser`
 
@@ -73,7 +77,7 @@ class AsyncOperations:
 
         It needs the header `Origin`. The response is 409 `approval_pending` until the user approves, and 410 if
         the sign-in was denied, is finished or is too old. The session has the rights and the age of the one that
-        approved it.
+        approved it. A sign-in lasts ten minutes. More than 60 calls for it in a minute get 429.
 
         `POST /v1/login/browser/finish`
 
@@ -103,6 +107,8 @@ class AsyncOperations:
         or is too old gets 410. A request that is refused does not use the link up. A user with a second factor
         also needs `second_factor_code`, unless the link accepts the account's cookie: without it, the response is
         401 `second_factor_needed`.
+
+        An invitation lasts seven days, the link of a sign-up one day, and all others one hour.
 
         `POST /v1/login/link`
 
@@ -367,6 +373,9 @@ class AsyncOperations:
         Nothing changes until the link is used. It replaces the user's other links that open or change the
         account. The response does not tell whether another account has the address. A user can ask three times in
         an hour.
+
+        Using the link needs the account's cookie or password. The former address is told, and all links that were
+        sent to it end. 409 `mail_needed`: the installation sends no email.
 
         `POST /v1/me/email`
 
@@ -944,6 +953,10 @@ class AsyncOperations:
         gets a log later is followed from its oldest event. 403 `quota_exceeded`: more than 1,000 tenants have a
         log. 429: the organization has 10 such streams already, or its share of all streams.
 
+        Send a long cursor as `Last-Event-ID`, and not as `after`. There is no order between tenants. A tenant
+        that leaves or switches its log off is left out without a notice. A log that cannot be read is caught up
+        later.
+
         `GET /v1/organizations/{organization}/events/stream`
 
         Args:
@@ -1003,6 +1016,9 @@ class AsyncOperations:
         The link is mailed, or shown here if the installation sends no mail. It lasts seven days, and replaces an
         open invitation of the same address. An organization has at most 100 open invitations, and sends at most
         100 in a day.
+
+        403 `quota_exceeded`: the organization is at its limit `members`, which is checked again when the user
+        joins. A user belongs to at most 100 organizations. 409 `email_taken`: the address is that of a member.
 
         `POST /v1/organizations/{organization}/invitations`
 
@@ -1102,6 +1118,9 @@ class AsyncOperations:
 
         The sums are of all its tenants, also of deleted ones. The lines come in pages. A past month without usage
         has no invoice.
+
+        A preview prices every tenant anew for each page. To get all lines of a large organization, take the CSV
+        file.
 
         `GET /v1/organizations/{organization}/invoices/{month}`
 
@@ -1314,7 +1333,8 @@ class AsyncOperations:
         """Sets whether an organization requires its identity provider.
 
         It applies at once to the sessions that exist, and not to API keys or roles of the platform. An owner can
-        switch it on only in a session that came through the provider.
+        switch it on only in a session that came through the provider. Other sessions then get 403
+        `sign_in_requirement_unmet`.
 
         `PUT /v1/organizations/{organization}/single-sign-on`
 
@@ -1383,6 +1403,9 @@ class AsyncOperations:
 
         If the limit stops the tenants or ends their stop, that follows the response, in steps. A limit never
         lowers what the month has cost so far.
+
+        It counts what the tenants are charged under their own limits. A stop also covers tenants that the
+        organization gets later.
 
         `PUT /v1/organizations/{organization}/spend-limit`
 
@@ -2335,6 +2358,9 @@ class AsyncOperations:
         """Lists the invoices of all payers in a month, without their lines.
 
         A payer is an organization, or a tenant that has none. Deleted ones are listed too.
+
+        With `by=tenant`, an organization's tenants are charged up to its spend limit, and get its credit, in the
+        order of their ids.
 
         `GET /v1/platform/invoices`
 
@@ -3313,6 +3339,8 @@ class AsyncOperations:
         A user who loses a role also loses the links that they have made with it, and the sessions that their
         sign-in links have opened.
 
+        A key gives or takes a role of the platform only if it has all scopes of that role, and does not expire.
+
         `PATCH /v1/platform/users/{user}`
 
         Args:
@@ -3344,6 +3372,9 @@ class AsyncOperations:
         Whoever has the link can take the account over for an hour. It replaces the user's other links of this
         kind, and those that sign in.
 
+        If the address is not verified, using the link also removes the user's identities, except those at an
+        organization's own provider. The caller needs all scopes of `platform-admin`, and a key must not expire.
+
         `POST /v1/platform/users/{user}/reset-link`
 
         Args:
@@ -3372,6 +3403,8 @@ class AsyncOperations:
 
         It ends the user's sessions and the links that open the account. The user gets a mail, and each of the
         user's organizations an entry in its audit log.
+
+        The caller needs all scopes of `platform-admin`, and a key must not expire.
 
         `DELETE /v1/platform/users/{user}/second-factor`
 
@@ -4403,11 +4436,12 @@ class AsyncOperations:
         """Lists a tenant's clients: those that are connected, and those with a stored session.
 
         The nodes are asked. 503 `nodes_unavailable`: none has answered. With a filter, a node examines about
-        5,000 clients for one page, so a page may be empty and yet have a `next_cursor`. 409 `upgrade_needed`: a
-        node cannot filter yet.
+        5,000 clients for one page, so a page may be empty and yet have a `next_cursor`.
 
         With `sort` or `q`, all clients are examined, and the page has a `total`. 409 `too_many_clients`: there
         are over 200,000. 503 `list_not_ready`: they are still being read.
+
+        Such a list of more than 1,000 clients can be up to 45 seconds old.
 
         `GET /v1/tenants/{tenant}/clients`
 
@@ -4477,8 +4511,10 @@ class AsyncOperations:
         """Returns a client's message counts, keep-alive, will, denials and drops, and why it last disconnected.
 
         It needs no event log, and also works after the session has ended. Nodes keep these records in memory
-        until they restart. The response is empty for a client without any. 409 `upgrade_needed`: a node does not
-        keep them yet.
+        until they restart. The response is empty for a client without any.
+
+        A node remembers about twice as many clients as the tenant has had connections there, at least 1,024 and
+        at most 131,072.
 
         `GET /v1/tenants/{tenant}/clients/{client_id}/activity`
 
@@ -4866,8 +4902,7 @@ class AsyncOperations:
         """Lists the credentials of a tenant, by user name.
 
         One page examines 5,000 credentials for `label`, and 400 for `online`. So it may be empty and yet have a
-        `next_cursor`. For `online`, all live nodes must answer (503 `nodes_unavailable`), and know this filter
-        (409 `upgrade_needed`).
+        `next_cursor`. For `online`, all live nodes must answer (503 `nodes_unavailable`).
 
         `GET /v1/tenants/{tenant}/credentials`
 
@@ -5212,8 +5247,7 @@ class AsyncOperations:
     async def get_drops(self, tenant: str, /, *, by_client: bool | None = None) -> Response[models.DropReport]:
         """Counts a tenant's denied publishes, denied subscriptions and dropped messages, by reason.
 
-        Every occurrence is counted. Nodes keep the counts in memory until they restart. 409 `upgrade_needed`: a
-        node does not keep them yet.
+        Every occurrence is counted. Nodes keep the counts in memory until they restart.
 
         `GET /v1/tenants/{tenant}/drops`
 
@@ -5507,6 +5541,9 @@ class AsyncOperations:
         says why in an event named `problem`. 409 `event_log_off`: the tenant has no log. 429: it has 10 streams
         already, or its organization has its share.
 
+        The first block has only an `id`: the position of the stream. After 15 seconds without an event comes the
+        comment `heartbeat`. A reader that takes nothing for 30 seconds is disconnected.
+
         `GET /v1/tenants/{tenant}/events/stream`
 
         Args:
@@ -5540,6 +5577,9 @@ class AsyncOperations:
         Nothing is published. The checks follow the way of a message, and judge the state of now. 404 if
         `publisher` is no credential; a client that nobody knows is explained too. 503 `nodes_unavailable`: no
         node has answered.
+
+        The size and the expiry of the message are not judged, nor more than 10,000 stored subscriptions of the
+        client. For drops and reconnect loops, each node remembers the last 64 of the tenant until it restarts.
 
         `POST /v1/tenants/{tenant}/explain`
 
@@ -6862,6 +6902,9 @@ class AsyncOperations:
         If the limit stops the tenant or ends its stop, that happens at once. A limit never lowers what the month
         has cost so far.
 
+        Each of 50, 80 and 100 percent is notified once a month, and again after the limit was raised. At most ten
+        notices of a limit are emailed in a day.
+
         `PUT /v1/tenants/{tenant}/spend-limit`
 
         Args:
@@ -7025,6 +7068,11 @@ class AsyncOperations:
         The token allows what both its statements and the policy of its token issuer allow. The first call creates
         that issuer, named `tessera`. Each call waits up to five seconds until every live node has it. Nothing
         else is stored, so a repeated request gets a new token, whatever its `Idempotency-Key`.
+
+        An issuer signs these tokens if it is named `tessera`, or that with a number such as `tessera-2`, has a
+        shared key for HS256, the audience `tessera:TENANT`, a `policy_claim` and no `client_id_claim`, and is the
+        only one with its `issuer`. If none fits, one is created under the first free name, with a copy of the
+        policy of `tessera`.
 
         `POST /v1/tenants/{tenant}/tokens`
 

@@ -80,6 +80,9 @@ impl Api<'_> {
     /// Nothing changes until the link is used. It replaces the user's other links that open or change the account. The
     /// response does not tell whether another account has the address. A user can ask three times in an hour.
     ///
+    /// Using the link needs the account's cookie or password. The former address is told, and all links that were sent to
+    /// it end. 409 `mail_needed`: the installation sends no email.
+    ///
     /// `POST /v1/me/email`
     pub fn request_email_change(
         self,

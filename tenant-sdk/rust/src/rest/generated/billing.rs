@@ -57,6 +57,8 @@ impl Api<'_> {
     /// The sums are of all its tenants, also of deleted ones. The lines come in pages. A past month without usage has no
     /// invoice.
     ///
+    /// A preview prices every tenant anew for each page. To get all lines of a large organization, take the CSV file.
+    ///
     /// `GET /v1/organizations/{organization}/invoices/{month}`
     ///
     /// - `organization`: Its id or slug.
@@ -127,6 +129,9 @@ impl Api<'_> {
     /// If the limit stops the tenants or ends their stop, that follows the response, in steps. A limit never lowers what
     /// the month has cost so far.
     ///
+    /// It counts what the tenants are charged under their own limits. A stop also covers tenants that the organization gets
+    /// later.
+    ///
     /// `PUT /v1/organizations/{organization}/spend-limit`
     ///
     /// - `organization`: Its id or slug.
@@ -152,6 +157,9 @@ impl Api<'_> {
     /// Lists the invoices of all payers in a month, without their lines.
     ///
     /// A payer is an organization, or a tenant that has none. Deleted ones are listed too.
+    ///
+    /// With `by=tenant`, an organization's tenants are charged up to its spend limit, and get its credit, in the order of
+    /// their ids.
     ///
     /// `GET /v1/platform/invoices`
     pub fn list_platform_invoices(self) -> Listing<types::Invoice, ListPlatformInvoices> {
@@ -385,6 +393,9 @@ impl Api<'_> {
     ///
     /// If the limit stops the tenant or ends its stop, that happens at once. A limit never lowers what the month has cost
     /// so far.
+    ///
+    /// Each of 50, 80 and 100 percent is notified once a month, and again after the limit was raised. At most ten notices
+    /// of a limit are emailed in a day.
     ///
     /// `PUT /v1/tenants/{tenant}/spend-limit`
     ///

@@ -216,10 +216,12 @@ impl Api<'_> {
     /// Lists a tenant's clients: those that are connected, and those with a stored session.
     ///
     /// The nodes are asked. 503 `nodes_unavailable`: none has answered. With a filter, a node examines about 5,000 clients
-    /// for one page, so a page may be empty and yet have a `next_cursor`. 409 `upgrade_needed`: a node cannot filter yet.
+    /// for one page, so a page may be empty and yet have a `next_cursor`.
     ///
     /// With `sort` or `q`, all clients are examined, and the page has a `total`. 409 `too_many_clients`: there are over
     /// 200,000. 503 `list_not_ready`: they are still being read.
+    ///
+    /// Such a list of more than 1,000 clients can be up to 45 seconds old.
     ///
     /// `GET /v1/tenants/{tenant}/clients`
     ///
@@ -258,7 +260,10 @@ impl Api<'_> {
     /// Returns a client's message counts, keep-alive, will, denials and drops, and why it last disconnected.
     ///
     /// It needs no event log, and also works after the session has ended. Nodes keep these records in memory until they
-    /// restart. The response is empty for a client without any. 409 `upgrade_needed`: a node does not keep them yet.
+    /// restart. The response is empty for a client without any.
+    ///
+    /// A node remembers about twice as many clients as the tenant has had connections there, at least 1,024 and at most
+    /// 131,072.
     ///
     /// `GET /v1/tenants/{tenant}/clients/{client_id}/activity`
     ///

@@ -131,8 +131,7 @@ impl Api<'_> {
     /// Lists the credentials of a tenant, by user name.
     ///
     /// One page examines 5,000 credentials for `label`, and 400 for `online`. So it may be empty and yet have a
-    /// `next_cursor`. For `online`, all live nodes must answer (503 `nodes_unavailable`), and know this filter (409
-    /// `upgrade_needed`).
+    /// `next_cursor`. For `online`, all live nodes must answer (503 `nodes_unavailable`).
     ///
     /// `GET /v1/tenants/{tenant}/credentials`
     ///

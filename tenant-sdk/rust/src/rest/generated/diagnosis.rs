@@ -14,8 +14,7 @@ use crate::types;
 impl Api<'_> {
     /// Counts a tenant's denied publishes, denied subscriptions and dropped messages, by reason.
     ///
-    /// Every occurrence is counted. Nodes keep the counts in memory until they restart. 409 `upgrade_needed`: a node does
-    /// not keep them yet.
+    /// Every occurrence is counted. Nodes keep the counts in memory until they restart.
     ///
     /// `GET /v1/tenants/{tenant}/drops`
     ///
@@ -29,6 +28,9 @@ impl Api<'_> {
     ///
     /// Nothing is published. The checks follow the way of a message, and judge the state of now. 404 if `publisher` is no
     /// credential; a client that nobody knows is explained too. 503 `nodes_unavailable`: no node has answered.
+    ///
+    /// The size and the expiry of the message are not judged, nor more than 10,000 stored subscriptions of the client. For
+    /// drops and reconnect loops, each node remembers the last 64 of the tenant until it restarts.
     ///
     /// `POST /v1/tenants/{tenant}/explain`
     ///

@@ -20,6 +20,9 @@ impl Api<'_> {
     /// followed from its oldest event. 403 `quota_exceeded`: more than 1,000 tenants have a log. 429: the organization has
     /// 10 such streams already, or its share of all streams.
     ///
+    /// Send a long cursor as `Last-Event-ID`, and not as `after`. There is no order between tenants. A tenant that leaves
+    /// or switches its log off is left out without a notice. A log that cannot be read is caught up later.
+    ///
     /// `GET /v1/organizations/{organization}/events/stream`
     ///
     /// - `organization`: Its id or slug.
@@ -141,6 +144,9 @@ impl Api<'_> {
     /// the log meanwhile, it gets one of the type `tessera.events.dropped.v1`. A stream that must end says why in an event
     /// named `problem`. 409 `event_log_off`: the tenant has no log. 429: it has 10 streams already, or its organization has
     /// its share.
+    ///
+    /// The first block has only an `id`: the position of the stream. After 15 seconds without an event comes the comment
+    /// `heartbeat`. A reader that takes nothing for 30 seconds is disconnected.
     ///
     /// `GET /v1/tenants/{tenant}/events/stream`
     ///

@@ -31,6 +31,9 @@ impl Api<'_> {
     /// The link is mailed, or shown here if the installation sends no mail. It lasts seven days, and replaces an open
     /// invitation of the same address. An organization has at most 100 open invitations, and sends at most 100 in a day.
     ///
+    /// 403 `quota_exceeded`: the organization is at its limit `members`, which is checked again when the user joins. A user
+    /// belongs to at most 100 organizations. 409 `email_taken`: the address is that of a member.
+    ///
     /// `POST /v1/organizations/{organization}/invitations`
     ///
     /// - `organization`: Its id or slug.

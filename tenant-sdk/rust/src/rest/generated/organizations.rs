@@ -133,7 +133,7 @@ impl Api<'_> {
     /// Sets whether an organization requires its identity provider.
     ///
     /// It applies at once to the sessions that exist, and not to API keys or roles of the platform. An owner can switch it
-    /// on only in a session that came through the provider.
+    /// on only in a session that came through the provider. Other sessions then get 403 `sign_in_requirement_unmet`.
     ///
     /// `PUT /v1/organizations/{organization}/single-sign-on`
     ///

@@ -18,6 +18,10 @@ impl Api<'_> {
     /// account, or 50 from a network address, the response is 429. A user with a second factor also needs
     /// `second_factor_code`: without it, the right password gets 401 `second_factor_needed`.
     ///
+    /// After 5 wrong codes in 10 minutes, or 20 in 24 hours, the response is 429. Wrong recovery codes are counted apart. A
+    /// code is accepted once. A user has at most 20 sessions: a further one ends the one that was idle longest. 503
+    /// `overloaded`: too many passwords wait to be checked.
+    ///
     /// `POST /v1/login`
     pub fn sign_in(self, body: &types::SignIn) -> Call<Versioned<types::Me>, SignIn> {
         let path = PathAndQuery::new(&["v1", "login"]);
@@ -27,6 +31,7 @@ impl Api<'_> {
     /// Begins the sign-in of a program, which its user approves in a browser.
     ///
     /// It needs the header `Origin` with the public URL of the installation. A network address can begin 60 in ten minutes.
+    /// While 10,000 sign-ins wait in the whole installation, the response is 503.
     ///
     /// `POST /v1/login/browser`
     pub fn begin_browser_sign_in(self) -> Call<types::BrowserSignInCodes, BeginBrowserSignIn> {
@@ -37,7 +42,8 @@ impl Api<'_> {
     /// Finishes the sign-in of a program, and sets the cookie of the new session.
     ///
     /// It needs the header `Origin`. The response is 409 `approval_pending` until the user approves, and 410 if the sign-in
-    /// was denied, is finished or is too old. The session has the rights and the age of the one that approved it.
+    /// was denied, is finished or is too old. The session has the rights and the age of the one that approved it. A sign-in
+    /// lasts ten minutes. More than 60 calls for it in a minute get 429.
     ///
     /// `POST /v1/login/browser/finish`
     pub fn finish_browser_sign_in(
@@ -54,6 +60,8 @@ impl Api<'_> {
     /// old gets 410. A request that is refused does not use the link up. A user with a second factor also needs
     /// `second_factor_code`, unless the link accepts the account's cookie: without it, the response is 401
     /// `second_factor_needed`.
+    ///
+    /// An invitation lasts seven days, the link of a sign-up one day, and all others one hour.
     ///
     /// `POST /v1/login/link`
     pub fn use_link(self, body: &types::LinkUse) -> Call<Versioned<types::Me>, UseLink> {

@@ -75,6 +75,10 @@ impl Api<'_> {
     /// issuer, named `tessera`. Each call waits up to five seconds until every live node has it. Nothing else is stored, so
     /// a repeated request gets a new token, whatever its `Idempotency-Key`.
     ///
+    /// An issuer signs these tokens if it is named `tessera`, or that with a number such as `tessera-2`, has a shared key
+    /// for HS256, the audience `tessera:TENANT`, a `policy_claim` and no `client_id_claim`, and is the only one with its
+    /// `issuer`. If none fits, one is created under the first free name, with a copy of the policy of `tessera`.
+    ///
     /// `POST /v1/tenants/{tenant}/tokens`
     ///
     /// - `tenant`: Its id or slug.

@@ -195,6 +195,8 @@ impl Api<'_> {
     /// A user who loses a role also loses the links that they have made with it, and the sessions that their sign-in links
     /// have opened.
     ///
+    /// A key gives or takes a role of the platform only if it has all scopes of that role, and does not expire.
+    ///
     /// `PATCH /v1/platform/users/{user}`
     ///
     /// - `user`: The user's id or mail address.
@@ -212,6 +214,9 @@ impl Api<'_> {
     /// Whoever has the link can take the account over for an hour. It replaces the user's other links of this kind, and
     /// those that sign in.
     ///
+    /// If the address is not verified, using the link also removes the user's identities, except those at an organization's
+    /// own provider. The caller needs all scopes of `platform-admin`, and a key must not expire.
+    ///
     /// `POST /v1/platform/users/{user}/reset-link`
     ///
     /// - `user`: The user's id or mail address.
@@ -227,6 +232,8 @@ impl Api<'_> {
     ///
     /// It ends the user's sessions and the links that open the account. The user gets a mail, and each of the user's
     /// organizations an entry in its audit log.
+    ///
+    /// The caller needs all scopes of `platform-admin`, and a key must not expire.
     ///
     /// `DELETE /v1/platform/users/{user}/second-factor`
     ///
