@@ -4,11 +4,12 @@ use std::fs;
 use std::net::{Ipv4Addr, TcpListener, TcpStream};
 use std::process::Stdio;
 
+use rumqttc::QoS;
 use tessera_api_types::HealthProblemKind;
 use tessera_sdk::rest::Wait;
 use tokio::process::{Child, Command};
 
-use crate::clients::Login;
+use crate::clients::{Login, v311};
 use crate::dev::{TESSERA, free_port, migrated_database, until};
 use crate::figures::get;
 use crate::installation::Installation;
@@ -75,7 +76,7 @@ impl<'a> Member<'a> {
 
     /// Waits until the node gives this reason, and checks that it has begun no cluster.
     async fn waits_because(&self, installation: &Installation, why: &str) {
-        until(why, async || installation.logged(self.name).contains(why)).await;
+        self.logs(installation, why).await;
         assert!(!installation.logged(self.name).contains("this node begins"));
     }
 
@@ -102,12 +103,19 @@ impl<'a> Member<'a> {
     }
 
     async fn accepts(&self, login: &Login) -> bool {
-        let login = Login {
+        self.here(login).is_accepted().await
+    }
+
+    fn here(&self, login: &Login) -> Login {
+        Login {
             port: self.mqtt_port,
             username: login.username.clone(),
             password: login.password.clone(),
-        };
-        login.is_accepted().await
+        }
+    }
+
+    async fn logs(&self, installation: &Installation, text: &str) {
+        until(text, async || installation.logged(self.name).contains(text)).await;
     }
 }
 
@@ -266,4 +274,68 @@ async fn founders_begin_a_cluster_once_and_another_only_with_permission() {
     })
     .await;
     assert!(!permission.exists());
+}
+
+#[tokio::test]
+async fn founders_replace_one_lost_disk_by_themselves_and_two_after_a_recovery() {
+    let database = migrated_database();
+    let (mut installation, login) = Installation::start_without_node(&database).await;
+    let mut members = founders(&installation);
+    for member in &mut members {
+        member.spawn(&installation);
+    }
+    for member in &members {
+        member.says("ready").await;
+    }
+    installation.tessera("cluster wait").await;
+    let mut device = v311::Client::connect(&members[1].here(&login), "device", true).await;
+    device.publish("kept", QoS::AtLeastOnce, true, "yes").await;
+    drop(device);
+
+    installation.stop_control();
+    members[0].lose_disk(&installation).await;
+    members[0].logs(&installation, "replaces the former").await;
+    installation.start_control().await;
+    members[0].says("ready").await;
+    installation.tessera("cluster wait").await;
+
+    for member in &mut members {
+        member.kill().await;
+    }
+    let folder = installation.sandbox.path("first");
+    let line = format!("cluster recover --yes --data-dir {}", folder.display());
+    installation.tessera(&line).await;
+    let [first, second, third] = &mut members;
+    first.spawn(&installation);
+    second.lose_disk(&installation).await;
+    third.lose_disk(&installation).await;
+    third.says("ready").await;
+    let mut device = v311::Client::connect(&third.here(&login), "device", true).await;
+    device.subscribe("kept", QoS::AtLeastOnce).await;
+    assert_eq!(device.next().await.payload, "yes");
+}
+
+#[tokio::test]
+async fn a_single_founder_begins_with_permission_and_admits_only_the_present_secret() {
+    let database = migrated_database();
+    let (installation, _) = Installation::start_without_node(&database).await;
+    let write = |file, text: &str| fs::write(installation.sandbox.path(file), text).unwrap();
+    write("join.secret", &"a".repeat(32));
+    write("next.secret", &"b".repeat(32));
+    let mut first = Member::new("first", "");
+    let address = format!("127.0.0.1:{}", first.cluster_port);
+    // As in the Helm chart, `--join` names a node that does not exist yet.
+    let absent = format!("127.0.0.1:{}", free_port());
+    first.options = format!("--join-secret-file join.secret --join {absent} --founders {address}");
+    first.spawn(&installation);
+    first.waits_because(&installation, "fewer than 3").await;
+    fs::create_dir_all(installation.sandbox.path("first")).unwrap();
+    write("first/init-cluster", "");
+    first.says("ready").await;
+
+    let options = format!("--ephemeral --join-secret-file next.secret --join {address}");
+    let ephemeral = Member::start(&installation, "ephemeral", &options);
+    ephemeral.logs(&installation, "another join secret").await;
+    write("join.secret", &"b".repeat(32));
+    ephemeral.says("ready").await;
 }

@@ -20,8 +20,8 @@ use crate::cluster::{self, ClusterError, ClusterOptions, JoinOptions};
 use crate::control_plane::ControlPlane;
 use crate::data_folder::{CONFIG_FILE, shards_folder};
 
-/// An operator creates this file in the empty data folder of the first founder, in place of the control plane's word. It is on
-/// the disk, so that it ends with that disk, and cannot stay in a configuration.
+/// An operator creates this file in the empty data folder of the first founder, so that only the other founders are asked.
+/// It is on the disk, so that it ends with that disk, and cannot stay in a configuration.
 const PERMISSION_FILE: &str = "init-cluster";
 /// A shorter list may be what is left of a larger cluster, whose other disks nobody would ask for.
 const FOUNDERS_MIN: usize = 3;
@@ -93,24 +93,34 @@ impl Newcomer<'_> {
         };
         let others = self.others();
         let found = join_all(others.iter().map(|address| secret.ask(address))).await;
-        let mut unknown = Vec::new();
+        let (mut obstacles, mut doubts) = (Vec::new(), Vec::new());
         for (address, found) in others.into_iter().zip(found) {
             match found {
                 Ok(Found::Member(token)) => {
                     let joining = tessera_cluster::join(std::slice::from_ref(address), &token);
                     match timeout(ADMITTED_WITHIN, joining).await {
                         Ok(Ok(admission)) => return Ok(Step::Join(admission)),
-                        Ok(Err(_)) | Err(_) => unknown.push(format!("{address} does not admit it")),
+                        Ok(Err(_)) | Err(_) => {
+                            obstacles.push(format!("{address} does not admit it"));
+                        }
                     }
                 }
                 Ok(Found::Empty) => {}
-                Err(error) => unknown.push(format!("{address}: {error}")),
+                // `--join` may name nodes that do not exist yet.
+                Err(error) if self.is_first() && !self.join.founders.contains(address) => {
+                    doubts.push(format!("{address}: {error}"));
+                }
+                Err(error) => obstacles.push(format!("{address}: {error}")),
             }
         }
-        if !unknown.is_empty() {
-            return Err(unknown.join("; "));
+        if !obstacles.is_empty() {
+            return Err(obstacles.join("; "));
         }
-        self.may_begin().await.map(|()| Step::Begin)
+        self.may_begin(&doubts).await.map(|()| Step::Begin)
+    }
+
+    fn is_first(&self) -> bool {
+        self.join.founders.first() == Some(&self.member.advertise)
     }
 
     fn others(&self) -> Vec<&String> {
@@ -121,10 +131,9 @@ impl Newcomer<'_> {
         others
     }
 
-    /// All others have just said that they are empty.
-    async fn may_begin(&self) -> Result<(), String> {
-        let founders = &self.join.founders;
-        if founders.first() != Some(&self.member.advertise) {
+    /// All other founders have just said that they are empty. `doubts` names the further addresses that have not.
+    async fn may_begin(&self, doubts: &[String]) -> Result<(), String> {
+        if !self.is_first() {
             return Err(
                 "the other nodes are empty too, and only the first founder begins one".to_owned(),
             );
@@ -136,8 +145,10 @@ impl Newcomer<'_> {
         if permission.exists() {
             return Ok(());
         }
-        let doubt = if founders.len() < FOUNDERS_MIN {
+        let doubt = if self.join.founders.len() < FOUNDERS_MIN {
             format!("fewer than {FOUNDERS_MIN} founders begin none by themselves")
+        } else if !doubts.is_empty() {
+            doubts.join("; ")
         } else {
             match self.control_plane.knows_nodes().await {
                 Ok(false) => return Ok(()),
