@@ -198,7 +198,8 @@ fn resolve(
     let session = session.filter(|session| is_address(&url, &session.api_url));
     let context = context.filter(|context| is_of(&url, context));
     let caller = match (key, session, context) {
-        (Some(key), _, _) => Caller::ApiKey(key),
+        // A variable that is filled from a file, as Kubernetes does it, ends with a line break.
+        (Some(key), _, _) => Caller::ApiKey(key.trim().to_owned()),
         (None, Some(session), _) => Caller::User(session.cookie),
         (None, None, Some(context)) => Caller::ApiKey(context.platform_api_key.expose().to_owned()),
         (None, None, None) => Caller::Anonymous,
@@ -235,7 +236,7 @@ mod tests {
             Some((own_url.into(), "tsk_platform".into()))
         );
         assert_eq!(
-            resolved(None, some("tsk_x")),
+            resolved(None, some("tsk_x\n")),
             Some((own_url.into(), "tsk_x".into()))
         );
         assert_eq!(
