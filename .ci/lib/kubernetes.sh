@@ -7,6 +7,8 @@ source "$(dirname "$0")/lib/namespaces.sh"
 
 # The address of the bridge that `begin_isolated` makes. The pods are in its network.
 machine=10.0.0.254
+# Kubernetes and seven or more servers share a machine that may be busy.
+wait_seconds=400
 image_root=$cache/kubernetes-image-root.tar
 
 need_kubernetes() {
@@ -30,7 +32,8 @@ make_image_root() {
 # Leaves kubectl, Helm and Terraform in the namespace mqtt. Services can be called by their full names.
 start_kubernetes() {
     state=$folder/kubernetes
-    mkdir "$state"
+    mount --mkdir -t tmpfs -o mode=755 tmpfs "$state"
+    trap finish_kubernetes EXIT
     export KUBECONFIG=$state/kubeconfig KUBE_CONFIG_PATH=$state/kubeconfig HOME=$state
     unset {http,https,all}_proxy {HTTP,HTTPS,ALL}_PROXY
     shield_machine
@@ -38,7 +41,8 @@ start_kubernetes() {
     start_api_server
     daemon kube-controller-manager --kubeconfig="$KUBECONFIG" --secure-port=0 --leader-elect=false \
         --service-account-private-key-file="$state/signing.key" --flex-volume-plugin-dir="$state/volume-plugins"
-    daemon kube-scheduler --kubeconfig="$KUBECONFIG" --secure-port=0 --leader-elect=false
+    # The scheduler can miss that a pod's claim was bound, and would then try again only after five minutes.
+    daemon kube-scheduler --kubeconfig="$KUBECONFIG" --secure-port=0 --leader-elect=false --pod-max-in-unschedulable-pods-duration=5s
     start_kubelet
     daemon kube-proxy --kubeconfig="$KUBECONFIG" --hostname-override=machine --proxy-mode=nftables --cluster-cidr=10.0.0.0/24 \
         --conntrack-max-per-core=0 --oom-score-adj=0
@@ -48,6 +52,23 @@ start_kubernetes() {
     give_addresses_to_load_balancers >"$state/load-balancers.log" 2>&1 &
     wait_until kubectl wait node/machine --for=condition=Ready --timeout=5s
     wait_until kubectl get serviceaccount/default
+}
+
+# The servers and the pods end with the namespaces, and their files with the last mount.
+finish_kubernetes() {
+    local status=$?
+    set +e
+    [ "$status" -eq 0 ] || keep_logs_of_pods
+    disown -a
+    umount --lazy "$state"
+    (exit "$status")
+    finish
+}
+
+keep_logs_of_pods() {
+    local pod
+    kubectl get pods,pvc -o wide >"$folder/pods.log"
+    for pod in $(kubectl get pods -o name); do kubectl logs --all-containers "$pod" >"$folder/${pod#pod/}.log" 2>&1; done
 }
 
 daemon() { "$@" >"$folder/$1.log" 2>&1 </dev/null & }

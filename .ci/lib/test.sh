@@ -27,10 +27,12 @@ finish() {
 
 passed() { echo "passed after $SECONDS s: $*"; }
 
+wait_seconds=120
+
 wait_until() {
-    local deadline=$((SECONDS + 120))
+    local deadline=$((SECONDS + wait_seconds))
     until "$@" >"$folder/waiting.log" 2>&1; do
-        [ "$SECONDS" -lt "$deadline" ] || fail "not true after 120 s: $*"
+        [ "$SECONDS" -lt "$deadline" ] || fail "not true after $wait_seconds s: $*"
         sleep 0.2
     done
 }
