@@ -22,6 +22,7 @@ STAGES = (
     Job("lint-infra", (".ci/lint-infra",), (PREPARE,)),
     Job("lint-console", (".ci/lint-console",), (PREPARE,)),
     Job("site", (".ci/site",), (PREPARE,)),
+    Job("helm", (".ci/helm", TESSERA), (PREPARE, FIRST_BUILD)),
     Job("sdks", (".ci/sdks", TESSERA), (PREPARE, FIRST_BUILD), has_files_in_memory=True),
     Job(
         "journey",
