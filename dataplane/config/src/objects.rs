@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 use std::ops::ControlFlow;
-use std::sync::Arc;
+use std::sync::{Arc, LazyLock};
 
 use tessera_tenancy::{
     CertificateFingerprint, CredentialId, CredentialRecord, ObjectId, TenantId, TenantObject,
@@ -15,6 +15,9 @@ use crate::keys::{self, Bank, Kind};
 use crate::rows;
 use crate::tenant_objects::TenantObjects;
 
+/// What most tenants have. They take no room in the cache.
+static NO_OBJECTS: LazyLock<Arc<TenantObjects>> = LazyLock::new(Arc::default);
+
 impl Config {
     /// What a tenant has besides its credentials. While that does not change, it is the same `Arc` if it is still in the
     /// cache. If the disk cannot be read, there is nothing. May block for a read of the disk.
@@ -25,8 +28,9 @@ impl Config {
     /// The same, but `None` if the disk cannot be read.
     pub fn try_objects(&self, tenant: TenantId) -> Option<Arc<TenantObjects>> {
         let known = self.known(tenant).ok()?;
+        let known = known.filter(|known| !known.has_no_objects);
         let Some(epoch) = known.map(|known| known.objects_epoch) else {
-            return Some(Arc::default());
+            return Some(Arc::clone(&NO_OBJECTS));
         };
         if let Some((of, objects)) = self.objects_cache().get(&tenant)
             && of == epoch
@@ -34,7 +38,12 @@ impl Config {
             return Some(objects);
         }
         let read = self.read_stable(|bank| self.read_objects(tenant, bank));
-        let objects = Arc::new(TenantObjects::new(self.answered(read)?));
+        let by_id = self.answered(read)?;
+        if by_id.is_empty() {
+            self.memory().write().tenants.note_no_objects(tenant, epoch);
+            return Some(Arc::clone(&NO_OBJECTS));
+        }
+        let objects = Arc::new(TenantObjects::new(by_id));
         let entry = (epoch, Arc::clone(&objects));
         self.objects_cache().insert(tenant, entry);
         Some(objects)

@@ -1,6 +1,7 @@
 //! The tenants in memory: all that are in use, and a bounded number of others.
 
 use std::collections::{BTreeMap, HashMap, HashSet};
+use std::hash::{BuildHasherDefault, Hasher};
 use std::sync::Arc;
 
 use tessera_tenancy::{Revision, TenantId, TenantRecord, TenantSlug};
@@ -15,6 +16,8 @@ pub(crate) struct KnownTenant {
     pub(crate) record: Arc<TenantRecord>,
     /// Changes with the tenant's objects only.
     pub(crate) objects_epoch: u64,
+    /// The disk was read in this epoch of the objects, and had none.
+    pub(crate) has_no_objects: bool,
     /// Another one after every change of the tenant's or of its credentials.
     pub(crate) epoch: u64,
     /// No change of the tenant, its credentials or its objects has a later revision. The disk does not have the exact one.
@@ -26,7 +29,7 @@ pub(crate) struct KnownTenant {
 /// Only tenants that exist are cached, and pinned ones stay. So no guessed name evicts a tenant in use.
 #[derive(Debug)]
 pub(crate) struct TenantCache {
-    tenants: HashMap<TenantId, KnownTenant>,
+    tenants: HashMap<TenantId, KnownTenant, BuildHasherDefault<IdHasher>>,
     slugs: HashMap<TenantSlug, TenantId>,
     pinned: HashSet<TenantId>,
     /// The cached tenants that are not pinned, by their first epoch. The oldest is evicted first.
@@ -43,7 +46,7 @@ pub(crate) struct TenantCache {
 impl TenantCache {
     pub(crate) fn new(evictable_max: usize, revision: Revision) -> Self {
         Self {
-            tenants: HashMap::new(),
+            tenants: HashMap::default(),
             slugs: HashMap::new(),
             pinned: HashSet::new(),
             evictable: BTreeMap::new(),
@@ -74,6 +77,7 @@ impl TenantCache {
             None => KnownTenant {
                 record,
                 objects_epoch: epoch,
+                has_no_objects: false,
                 epoch,
                 last_change: self.last_change(tenant),
                 first_epoch: epoch,
@@ -99,7 +103,14 @@ impl TenantCache {
     pub(crate) fn renew_objects_epoch(&mut self, tenant: TenantId) {
         self.epoch += 1;
         if let Some(known) = self.tenants.get_mut(&tenant) {
-            known.objects_epoch = self.epoch;
+            (known.objects_epoch, known.has_no_objects) = (self.epoch, false);
+        }
+    }
+
+    /// The tenant had no objects in this epoch of them, which may be over.
+    pub(crate) fn note_no_objects(&mut self, tenant: TenantId, objects_epoch: u64) {
+        if let Some(known) = self.tenants.get_mut(&tenant) {
+            known.has_no_objects |= known.objects_epoch == objects_epoch;
         }
     }
 
@@ -166,6 +177,27 @@ impl TenantCache {
             self.slugs.remove(&known.record.slug);
         }
         Some(known)
+    }
+}
+
+/// A fast hash, because a login looks its tenant up several times. It needs no secret key: no user chooses an id.
+#[derive(Debug, Default)]
+struct IdHasher(u64);
+
+impl Hasher for IdHasher {
+    fn write(&mut self, bytes: &[u8]) {
+        /// 2^64 divided by the golden ratio.
+        const FACTOR: u64 = 0x9E37_79B9_7F4A_7C15;
+        for part in bytes.chunks(size_of::<u64>()) {
+            let mut word = [0; size_of::<u64>()];
+            word[..part.len()].copy_from_slice(part);
+            let product = (self.0 ^ u64::from_le_bytes(word)).wrapping_mul(FACTOR);
+            self.0 = product ^ (product >> 32);
+        }
+    }
+
+    fn finish(&self) -> u64 {
+        self.0
     }
 }
 

@@ -9,7 +9,7 @@
 //!
 //! - `deliver` has the calls of publishers, `take` and `own_task` those of the connection's task, and `owner` those of the inbox.
 //! - `phase` opens, ends and closes a connection, and `end_reason` lists why the server ends one. `ids` names connections.
-//! - `wake` wakes the task, and `burst` defers that while a publisher has more messages.
+//! - `wake` wakes the task, and `burst` defers that while a publisher has more messages. `signs` can be read without the lock.
 //! - `bounds` says how much may wait, and `held` keeps the messages that do not fit. `memory` counts what waits for the
 //!   tenant's limit, and `pace` limits how fast it is sent.
 //! - `filter` withholds messages that the client's policy does not allow.
@@ -37,6 +37,7 @@ mod owner;
 mod pace;
 mod phase;
 mod replay;
+mod signs;
 mod take;
 mod traffic;
 mod wake;
@@ -45,7 +46,7 @@ mod wills;
 use std::future::{Future, poll_fn};
 use std::net::IpAddr;
 use std::sync::Arc;
-use std::sync::atomic::{AtomicBool, Ordering};
+use std::sync::atomic::Ordering;
 use std::task::Context;
 
 use bytes::BytesMut;
@@ -63,6 +64,7 @@ use self::live_topics::LiveTopics;
 use self::memory::Memory;
 use self::pace::Pace;
 use self::phase::Phase;
+use self::signs::{Sign, Signs};
 use self::traffic::Traffic;
 use self::wake::Wake;
 use self::wills::RecentWills;
@@ -178,8 +180,7 @@ pub(crate) struct Outbox {
     /// Locked during each write to the client. Once it has a reason, no more is written.
     fence: Mutex<Option<EndReason>>,
     wake: Wake,
-    /// The client took bytes that had to wait for it: it is still reading.
-    reads: AtomicBool,
+    signs: Signs,
 }
 
 impl Outbox {
@@ -212,7 +213,7 @@ impl Outbox {
             state: Mutex::new(state),
             fence: Mutex::default(),
             wake: Wake::default(),
-            reads: AtomicBool::new(false),
+            signs: Signs::default(),
         }
     }
 
@@ -273,7 +274,7 @@ impl Outbox {
 
     /// Bytes that had to wait for the client were written, so it is still reading.
     pub(crate) fn note_reading(&self) {
-        self.reads.store(true, Ordering::Relaxed);
+        self.signs.set(Sign::Reads);
     }
 
     /// Counts messages that were dropped, and whose topics are not known any more.
@@ -320,7 +321,14 @@ impl Outbox {
 
     /// Whether the client can be sent a message of QoS 1 or 2 at once, and is not busy.
     pub(crate) fn has_credit(&self) -> bool {
+        // While all members of a shared subscription are busy, each of them is asked for each message.
+        if self.signs.has(Sign::Busy) {
+            return false;
+        }
         let state = self.state.lock();
+        if state.outbound.is_busy_until_ack() {
+            self.signs.set(Sign::Busy);
+        }
         let has_room = state.buffer.len() < state.outbound.bounds().buffer_bytes_max;
         !state.ended && state.outbound.room_until_busy() > 0 && has_room
     }

@@ -48,6 +48,11 @@ pub trait DeviceStream:
         self.poll_network_ready(cx, interest)
     }
 
+    /// Whether dropping it tells the device all that a shutdown would. TLS and WebSocket have last words of their own.
+    fn is_closed_by_drop(&self) -> bool {
+        false
+    }
+
     /// Tells the stream of an inner connection who has logged in, before CONNACK is written.
     fn note_login(&self, _login: HttpLogin) {}
 }
@@ -63,6 +68,10 @@ impl dyn DeviceStream {
 }
 
 impl DeviceStream for TcpStream {
+    fn is_closed_by_drop(&self) -> bool {
+        true
+    }
+
     fn has_buffered_input(&self) -> bool {
         false
     }

@@ -15,7 +15,7 @@ use hyper::service::service_fn;
 use hyper_util::rt::TokioIo;
 use parking_lot::Mutex;
 use tessera_frontend::{DeviceStream, Peer};
-use tessera_listeners::{DeviceServer, HttpConnection, HttpStream};
+use tessera_listeners::{DeviceServer, HttpConnection, HttpStream, Listener};
 use tessera_tenancy::{MessageError, MessageErrorCode};
 use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _};
 use tokio::sync::{Notify, Semaphore};
@@ -102,6 +102,14 @@ impl HttpPort {
             tasks,
             closed,
         }))
+    }
+
+    /// Serves a listener until the port is closed.
+    ///
+    /// Boxed, so that the listener's generic code is compiled in this crate: release builds optimize the node's crate less.
+    pub fn listen(self, listener: Listener) -> Pin<Box<dyn Future<Output = ()> + Send>> {
+        let closed = self.0.closed.clone();
+        Box::pin(listener.serve(self, closed))
     }
 
     /// Leaves room for only so many connections.

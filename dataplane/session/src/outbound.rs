@@ -264,6 +264,11 @@ impl Outbound {
         room.min(self.window_room())
     }
 
+    /// Whether the client stays [busy](OutboundBounds::busy_at) until it acknowledges messages, whatever else happens.
+    pub const fn is_busy_until_ack(&self) -> bool {
+        self.window.open() >= self.bounds().busy_at
+    }
+
     /// What is still to be sent of the next large packet: of its head, and of its payload. It follows the PUBLISH packets
     /// in the buffer.
     #[inline]
@@ -470,7 +475,7 @@ impl Outbound {
     /// The window for a message of a shared subscription. A busy client gets none of QoS 2, because no other member may get
     /// such a message once it is written.
     fn window_for_loan(&self, qos: Qos) -> u16 {
-        match qos == Qos::ExactlyOnce && self.window.open() >= self.bounds().busy_at {
+        match qos == Qos::ExactlyOnce && self.is_busy_until_ack() {
             true => 0,
             false => self.bounds().window_kib_max,
         }

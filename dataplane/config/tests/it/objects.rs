@@ -123,6 +123,25 @@ fn objects_are_found_by_their_tenant_and_by_what_devices_show() {
 }
 
 #[test]
+fn the_first_object_is_found_after_a_lookup_has_found_none() {
+    let config = open(&MemoryDisk::new());
+    let mut stream = Stream::open(&config, 9);
+    let steps = [
+        (set_tenant(ACME, "acme"), 0),
+        (set_object(ACME, 1, policy()), 1),
+        (remove_object(ACME, 1), 0),
+        (set_tenant(ACME, "renamed"), 0),
+        (set_object(ACME, 2, policy()), 1),
+    ];
+    for (after, (body, count)) in (0..).zip(steps) {
+        stream.send(changes(after, vec![body])).unwrap();
+        for _ in 0..2 {
+            assert_eq!(config.objects(ACME).iter().count(), count, "{after}");
+        }
+    }
+}
+
+#[test]
 fn what_two_tenants_know_names_neither_and_a_removed_tenant_does_not_count() {
     let disk = MemoryDisk::new();
     let config = open(&disk);

@@ -67,9 +67,11 @@ impl Closing {
         } else {
             timeout(DETACH_WAIT_MAX, detaching.as_mut()).await.is_ok()
         };
-        if is_told {
+        // A shutdown is a system call, and a client that has sent DISCONNECT sends no more.
+        if is_told && !(has_disconnected && link.is_closed_by_drop()) {
             link.close_stream().await;
         }
+        link.release_unread();
         drop(link);
         if !is_detached {
             detaching.await;
@@ -169,6 +171,9 @@ impl Closing {
             return self.write_disconnect_only(reason).await;
         }
         self.serving.link.add_last_packet(&self.end);
+        if !self.serving.is_blocked() {
+            return true;
+        }
         let written = timeout(LAST_WRITE_MAX, self.write_all()).await;
         let is_written = matches!(written, Ok(Ok(())));
         if !is_written {

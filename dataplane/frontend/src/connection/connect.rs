@@ -76,10 +76,13 @@ impl Connecting {
     /// Waits for CONNECT and decides it, within the connect timeout.
     async fn connect(&mut self, received: &mut Vec<u8>) -> Result<Outcome, End> {
         let time = self.state.session_limits.connect_timeout;
-        let shutdown = self.state.shutdown.clone();
+        let state = Arc::clone(&self.state);
+        if state.shutdown.is_cancelled() {
+            return Err(End::Lost);
+        }
         let is_attached = AtomicBool::new(false);
         let too_late = async {
-            let _elapsed = timeout(time, shutdown.cancelled()).await;
+            let _elapsed = timeout(time, state.shutdown.cancelled()).await;
             // The owner of a session must end as such, or its client would stay online.
             if is_attached.load(Ordering::Relaxed) {
                 std::future::pending::<()>().await;
@@ -87,8 +90,9 @@ impl Connecting {
         };
         tokio::select! {
             biased;
-            () = too_late => Err(End::Lost),
+            // First, because most are accepted without a wait, and so need no timer.
             outcome = self.read_connect(received, &is_attached) => outcome,
+            () = too_late => Err(End::Lost),
         }
     }
 
@@ -112,9 +116,9 @@ impl Connecting {
                 {
                     scram = Some(Box::pin(self.offer_scram(connect)).await?);
                 }
-                let answer_at = Instant::now() + REFUSAL_STEP;
+                let answer_at = scram.is_some().then(|| Instant::now() + REFUSAL_STEP);
                 let event = self.link.handle_packet(packet);
-                if let (Err(violation), Some(_)) = (&event, &scram)
+                if let (Err(violation), Some(answer_at)) = (&event, answer_at)
                     && violation.reason == ReasonCode::NotAuthorized
                 {
                     // Nor does the time say what was wrong.

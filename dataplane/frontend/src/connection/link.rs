@@ -183,6 +183,11 @@ impl Link {
         }
     }
 
+    /// Whether dropping this does what [`close_stream`](Self::close_stream) would, unless the client sends more.
+    pub(super) fn is_closed_by_drop(&self) -> bool {
+        self.stream.is_closed_by_drop() && !self.has_more_to_read()
+    }
+
     /// Closes this side of the stream. If the client is still sending, its bytes are read for a moment: otherwise the
     /// system would reset the connection, and many clients could not read the last packets.
     pub(super) async fn close_stream(&mut self) {

@@ -171,6 +171,11 @@ impl Turn {
         Some(rest.clamp(REST, REST_MAX))
     }
 
+    /// The work until the turn [is over](Self::is_over).
+    pub(super) fn work_left(&self) -> usize {
+        WORK_MAX.saturating_sub(self.work).into()
+    }
+
     /// Whether other tasks must run before the next packet.
     pub(super) const fn is_over(&self) -> bool {
         self.work >= WORK_MAX

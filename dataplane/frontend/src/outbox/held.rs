@@ -6,7 +6,6 @@
 //! stored queue.
 
 use std::collections::VecDeque;
-use std::sync::atomic::Ordering;
 use std::sync::{Arc, Weak};
 use std::time::Duration;
 
@@ -20,6 +19,7 @@ use tessera_tenancy::LimitCode;
 use tokio::sync::oneshot;
 use tokio_util::task::TaskTracker;
 
+use super::signs::Sign;
 use super::{Outbox, State};
 use crate::metrics::DropReason;
 use crate::outbox::bounds::{Full, QUEUE_MESSAGES_MAX, overflow_policy};
@@ -300,7 +300,7 @@ impl Outbox {
         self.count_left(state);
         self.count_memory(state);
         let progress = &mut state.held.get_mut().progress;
-        progress.has_taken |= self.reads.swap(false, Ordering::Relaxed);
+        progress.has_taken |= self.signs.take(Sign::Reads);
         progress.update(self.counts.clock.now());
         if progress.has_stalled && state.outbound.is_holding() {
             let limit = self.full(state).of;

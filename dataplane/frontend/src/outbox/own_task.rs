@@ -5,6 +5,7 @@ use std::time::Duration;
 use bytes::BytesMut;
 use tessera_session::{AckKind, AckOutcome, ClientAck, Outbound, Violation};
 
+use super::signs::Sign;
 use super::{Outbox, State};
 use crate::outbox::buffers;
 
@@ -19,6 +20,7 @@ impl Outbox {
             *buffer = buffers::take_small();
         }
         let result = act(outbound, buffer);
+        self.note_if_ready(outbound);
         if buffer.is_empty() {
             // An idle connection holds no buffer.
             buffers::give_back(std::mem::take(buffer));
@@ -41,6 +43,7 @@ impl Outbox {
                 outbound, buffer, ..
             } = &mut *state;
             let outcome = outbound.handle_ack(ack, now, buffer);
+            self.note_if_ready(outbound);
             // It may have freed a message of a shared subscription.
             if state.extras.is_some() {
                 self.count_memory(&mut state);
@@ -49,5 +52,25 @@ impl Outbox {
         }
         drop(state);
         self.with(|outbound, out| outbound.handle_ack(ack, now, out))
+    }
+
+    /// The same for several PUBACKs under one lock. Returns how many were handled: it stops before one that breaks the protocol.
+    pub(crate) fn handle_pubacks(
+        &self,
+        acks: impl Iterator<Item = ClientAck>,
+        now: Duration,
+    ) -> usize {
+        self.with(|outbound, out| {
+            let handled = acks.take_while(|ack| outbound.handle_ack(*ack, now, out).is_ok());
+            handled.count()
+        })
+    }
+
+    /// Call it under the lock, after acknowledgements.
+    #[inline]
+    fn note_if_ready(&self, outbound: &Outbound) {
+        if self.signs.has(Sign::Busy) && !outbound.is_busy_until_ack() {
+            self.signs.take(Sign::Busy);
+        }
     }
 }

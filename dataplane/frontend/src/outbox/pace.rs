@@ -4,7 +4,6 @@
 //! the client's own packets do not pass the outbox, so they do not wait.
 
 use std::sync::Arc;
-use std::sync::atomic::Ordering;
 use std::time::Duration;
 
 use bytes::BytesMut;
@@ -80,7 +79,9 @@ impl Outbox {
         pace.wakes_at = now + pause;
         self.wake_after(pause);
         // A client that waits for the limit has not stopped reading.
-        self.reads.fetch_or(wait <= WAIT_MAX, Ordering::Relaxed);
+        if wait <= WAIT_MAX {
+            self.note_reading();
+        }
     }
 
     fn wake_after(self: &Arc<Self>, pause: Duration) {

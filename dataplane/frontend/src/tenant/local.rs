@@ -9,6 +9,7 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
 
 use parking_lot::{Mutex, RwLock};
+use smallvec::SmallVec;
 use tessera_dist::FilterMap;
 use tessera_limits::TenantLimits;
 use tessera_mqtt::{
@@ -142,8 +143,8 @@ const SHARED: u8 = 1;
 const SHARED_ORDERED: u8 = 2;
 
 /// Identifies a member of a topic filter: the name of the group that shares it, if any, and the connection.
-fn name_of(share: Option<&Share>, connection: ConnectionId) -> Vec<u8> {
-    let mut name = Vec::with_capacity(1 + size_of::<ConnectionId>());
+fn name_of(share: Option<&Share>, connection: ConnectionId) -> SmallVec<[u8; 48]> {
+    let mut name = SmallVec::new();
     match share {
         None => name.push(NOT_SHARED),
         Some(share) => {

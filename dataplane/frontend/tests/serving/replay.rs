@@ -206,6 +206,22 @@ async fn what_was_cleared_at_qos_0_is_not_sent_to_whoever_subscribes_afterwards(
 }
 
 #[tokio::test(start_paused = true)]
+async fn the_first_retained_message_of_a_tenant_reaches_whoever_subscribes_while_it_is_stored() {
+    let disk = HeldDisk::new();
+    let harness = Harness::start_on(Arc::new(disk.clone())).await;
+    let mut publisher = harness.connected(&Hello::new(ACME, "publisher")).await;
+    let mut late = harness.connected(&Hello::new(ACME, "late")).await;
+    disk.hold();
+    let mut first = message("lamp/1", "on", Qos::AtMostOnce);
+    first.retain = true;
+    publisher.publish_message(first).await;
+    publisher.expect_nothing().await;
+    late.subscribe("lamp/+", Qos::AtMostOnce).await;
+    disk.release();
+    assert_eq!(late.receive_payload().await, "on");
+}
+
+#[tokio::test(start_paused = true)]
 async fn a_retained_message_does_not_come_after_a_newer_one_of_its_topic() {
     let harness = Harness::start().await;
     let mut publisher = harness.connected(&Hello::new(ACME, "publisher")).await;

@@ -48,7 +48,7 @@ pub(super) async fn serve_devices(
                 tasks.tracker.clone(),
                 close.clone(),
             );
-            tasks.spawn(ports.track_future(listener.serve(port, close.clone())));
+            tasks.spawn(ports.track_future(port.listen(listener)));
         }
         tasks.opened.cancel();
         info!("serving");

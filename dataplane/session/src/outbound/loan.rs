@@ -73,11 +73,14 @@ impl Loans {
         let Some(Lent { messages, bytes }) = self.0.as_deref_mut() else {
             return;
         };
-        let at = match messages.front() {
-            Some((first, ..)) if *first == sequence => Ok(0),
-            Some(_) | None => messages.binary_search_by_key(&sequence, |(lent, ..)| *lent),
+        let freed = match messages.front() {
+            Some((first, ..)) if *first == sequence => messages.pop_front(),
+            Some(_) | None => {
+                let at = messages.binary_search_by_key(&sequence, |(lent, ..)| *lent);
+                at.ok().and_then(|at| messages.remove(at))
+            }
         };
-        if let Some((.., loan)) = at.ok().and_then(|at| messages.remove(at)) {
+        if let Some((.., loan)) = &freed {
             *bytes -= loan.message.body_bytes();
         }
     }

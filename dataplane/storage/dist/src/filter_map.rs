@@ -175,9 +175,15 @@ impl<V: Clone> FilterMap<V> {
     }
 }
 
-/// The key of a value in the radix tree.
-pub(crate) fn path(filter: &[u8], name: &[u8]) -> Vec<u8> {
-    [filter, &[FILTER_END], name].concat()
+/// The key of a value in the radix tree. Most need no memory from the heap.
+pub(crate) type Path = SmallVec<[u8; 128]>;
+
+pub(crate) fn path(filter: &[u8], name: &[u8]) -> Path {
+    let mut path = Path::with_capacity(filter.len() + 1 + name.len());
+    path.extend_from_slice(filter);
+    path.push(FILTER_END);
+    path.extend_from_slice(name);
+    path
 }
 
 /// How much of the topic a path matches.

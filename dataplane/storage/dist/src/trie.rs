@@ -13,7 +13,7 @@ use std::ops::ControlFlow;
 use bytes::Bytes;
 use tessera_mqtt::{FilterSpec, TopicFilter, TopicName};
 
-use crate::filter_map::{FilterMap, path};
+use crate::filter_map::{FilterMap, Path, path};
 use crate::keys::{Identity, parse_tail, put_share, split_levels};
 use crate::route::{Route, RouteOptions};
 
@@ -104,7 +104,7 @@ impl fmt::Debug for Trie {
     }
 }
 
-fn path_to_identity(identity: &Identity) -> Vec<u8> {
+fn path_to_identity(identity: &Identity) -> Path {
     let (filter, name) = split_levels(identity.as_bytes()).unwrap_or_default();
     debug_assert!(
         !filter.is_empty(),

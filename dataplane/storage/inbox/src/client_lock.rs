@@ -4,11 +4,11 @@
 use std::collections::hash_map::RandomState;
 use std::sync::Arc;
 
-use hashbrown::HashMap;
+use hashbrown::HashTable;
 use parking_lot::Mutex;
 use tokio::sync::OwnedMutexGuard;
 
-use crate::owners::SessionKey;
+use crate::owners::{SessionKey, hash_of_client};
 
 /// Tasks that may hold or wait for the lock of one client.
 const WAITING_MAX: usize = 16;
@@ -18,7 +18,8 @@ type Lock = Arc<tokio::sync::Mutex<()>>;
 /// The locks that some task holds or waits for.
 #[derive(Debug, Default)]
 pub(crate) struct ClientLocks {
-    locks: Mutex<HashMap<SessionKey, Lock, RandomState>>,
+    hasher: RandomState,
+    locks: Mutex<HashTable<(SessionKey, Lock)>>,
 }
 
 /// Too many tasks wait for the lock of this client.
@@ -32,6 +33,7 @@ pub(crate) struct Contended {
 pub(crate) struct ClientLock<'a> {
     all: &'a ClientLocks,
     key: &'a SessionKey,
+    hash: u64,
     guard: Option<OwnedMutexGuard<()>>,
 }
 
@@ -41,11 +43,13 @@ impl ClientLocks {
         &'a self,
         key: &'a SessionKey,
     ) -> Result<ClientLock<'a>, Contended> {
-        let client_lock = self.lock_of(key)?;
+        let hash = self.hash(key);
+        let client_lock = self.lock_of(key, hash)?;
         // Made before the wait: if the wait is cancelled, dropping this removes the unused lock.
         let mut held = ClientLock {
             all: self,
             key,
+            hash,
             guard: None,
         };
         held.guard = Some(client_lock.lock_owned().await);
@@ -54,15 +58,19 @@ impl ClientLocks {
 
     /// Whether a task holds the lock of this client or waits for it.
     pub(crate) fn is_held(&self, key: &SessionKey) -> bool {
-        self.locks.lock().contains_key(key)
+        let hash = self.hash(key);
+        self.locks.lock().find(hash, |(of, _)| of == key).is_some()
     }
 
-    fn lock_of(&self, key: &SessionKey) -> Result<Lock, Contended> {
+    fn hash(&self, key: &SessionKey) -> u64 {
+        hash_of_client(&self.hasher, key.tenant(), key.client())
+    }
+
+    fn lock_of(&self, key: &SessionKey, hash: u64) -> Result<Lock, Contended> {
         let mut locks = self.locks.lock();
-        let client_lock = match locks.get(key) {
-            Some(client_lock) => Arc::clone(client_lock),
-            None => Arc::clone(locks.entry(key.clone()).or_default()),
-        };
+        let entry = locks.entry(hash, |(of, _)| of == key, |(of, _)| self.hash(of));
+        let entry = entry.or_insert_with(|| (key.clone(), Lock::default()));
+        let client_lock = Arc::clone(&entry.get().1);
         // Without the handles of the map and of this task.
         let waiting = Arc::strong_count(&client_lock) - 2;
         if waiting >= WAITING_MAX {
@@ -77,11 +85,9 @@ impl Drop for ClientLock<'_> {
         let mut locks = self.all.locks.lock();
         self.guard = None;
         // Handles are made only while the map is locked. So if the map has the only one, nobody can take another.
-        if locks
-            .get(self.key)
-            .is_some_and(|client_lock| Arc::strong_count(client_lock) == 1)
-        {
-            locks.remove(self.key);
+        let is_unused = |(of, lock): &(_, Lock)| of == self.key && Arc::strong_count(lock) == 1;
+        if let Ok(unused) = locks.find_entry(self.hash, is_unused) {
+            unused.remove();
         }
     }
 }

@@ -428,6 +428,14 @@ pub(crate) fn wills_of(tenant: TenantId, client: &[u8]) -> Span {
     )
 }
 
+/// The session of a client, its wills, and what an earlier version has stored between them.
+pub(crate) fn rows_of_client(tenant: TenantId, client: &[u8]) -> Span {
+    (
+        client_part(tenant, client, CLIENT_SESSION),
+        client_part(tenant, client, CLIENT_END),
+    )
+}
+
 /// Sessions of a tenant that end at or before `now_ms`.
 pub(crate) fn due_until(tenant: TenantId, now_ms: u64) -> Span {
     let mut until = tenant_part(tenant, DUE);

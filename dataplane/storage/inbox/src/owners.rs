@@ -3,7 +3,7 @@
 
 use std::collections::hash_map::RandomState;
 use std::fmt;
-use std::hash::BuildHasher as _;
+use std::hash::{BuildHasher as _, Hasher as _};
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, AtomicUsize, Ordering};
 
@@ -24,7 +24,7 @@ const PARTS: usize = 64;
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub(crate) struct SessionKey {
     tenant: TenantId,
-    client: Box<[u8]>,
+    client: Arc<[u8]>,
 }
 
 impl SessionKey {
@@ -52,6 +52,14 @@ impl SessionKey {
     pub(crate) fn client(&self) -> &[u8] {
         &self.client
     }
+}
+
+/// The id has a fixed length, so the lengths that `Hash` would add are not needed. They would take a third of the time.
+pub(crate) fn hash_of_client(keys: &RandomState, tenant: TenantId, client: &[u8]) -> u64 {
+    let mut hasher = keys.build_hasher();
+    hasher.write(tenant.as_bytes());
+    hasher.write(client);
+    hasher.finish()
 }
 
 /// The owner of a session.
@@ -253,7 +261,7 @@ impl Owners {
     }
 
     fn hash(&self, tenant: TenantId, client: &[u8]) -> u64 {
-        self.hasher.hash_one((tenant, client))
+        hash_of_client(&self.hasher, tenant, client)
     }
 
     fn part(&self, hash: u64) -> &Part {

@@ -15,7 +15,7 @@ use crate::body::{decode_body, large_payload_of};
 use crate::expiry_clock::ExpiryClock;
 use crate::keys::{
     BlockId, Row, SessionPrefix, integration_of, marks_from, queue_from, read_filter,
-    subscriptions_of, wills_of,
+    rows_of_client, subscriptions_of,
 };
 use crate::queue::{Fetched, QueueUse, Queued};
 use crate::registration::RegistrationRow;
@@ -55,10 +55,7 @@ pub(crate) fn registration(
 
 /// Whether an attach has to know about stored rows of this client: a session or a will.
 pub(crate) fn is_known(rows: &dyn Rows, tenant: TenantId, client: &[u8]) -> Result<bool, RowError> {
-    if session(rows, tenant, client)?.is_some() {
-        return Ok(true);
-    }
-    let (from, until) = wills_of(tenant, client);
+    let (from, until) = rows_of_client(tenant, client);
     let mut found = false;
     rows.scan(&from, &until, &mut |_, _| {
         found = true;

@@ -97,9 +97,7 @@ pub(crate) fn due_until(tenant: TenantId, now_ms: u64) -> (Vec<u8>, Vec<u8>) {
 }
 
 fn part(tenant: TenantId, kind: u8) -> Vec<u8> {
-    let mut key = tenant.as_bytes().to_vec();
-    key.push(kind);
-    key
+    [&tenant.as_bytes()[..], &[kind]].concat()
 }
 
 #[cfg(test)]

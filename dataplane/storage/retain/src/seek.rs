@@ -9,6 +9,9 @@ use tessera_mqtt::{FilterLevel, TopicFilter};
 
 use crate::path::{level_at, push_level, to_after_subtree};
 
+/// Most paths fit into this, so their buffer does not have to grow level by level.
+const PATH_BYTES_USUAL: usize = 64;
+
 /// What a path means for the walk.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Step {
@@ -49,7 +52,7 @@ impl Walk {
 
     /// The smallest path that may match.
     pub(crate) fn start(&self) -> Vec<u8> {
-        let mut start = Vec::new();
+        let mut start = Vec::with_capacity(PATH_BYTES_USUAL);
         self.push_exact(&mut start, 0);
         start
     }

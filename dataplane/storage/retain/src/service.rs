@@ -416,6 +416,15 @@ impl Retain {
         Ok(step.break_value().filter(|page| page.unloaded.is_none()))
     }
 
+    /// Whether [`matching_at_once`](Self::matching_at_once) would find nothing, whatever the filter. It reads one row.
+    pub fn is_empty_at_once(&self, tenant: TenantId) -> bool {
+        let read = || {
+            self.store
+                .read(tenant, |rows| crate::query::figures(rows, tenant))
+        };
+        !tenant.is_spread() && read().is_ok_and(|figures| figures.messages == 0)
+    }
+
     /// What the tenant has in this store, as far as this node knows. Without a replica, they are a recent copy.
     pub fn figures(&self, tenant: TenantId) -> Result<TenantFigures, ReadError> {
         self.figures.total(tenant)

@@ -2,8 +2,9 @@
 
 use std::sync::Arc;
 
+use bytes::Buf as _;
 use tessera_mqtt::{Packet, SMALL_PAYLOAD_BYTES_MAX};
-use tessera_session::{Event, Violation};
+use tessera_session::{ClientAck, Event, Violation};
 
 use crate::clock::expiry_of;
 use crate::connection::publish::ReceivedPublish;
@@ -13,6 +14,9 @@ use crate::connection::traces::handle_traced;
 use crate::connection::{End, Serving, Step};
 use crate::diagnostics::Trace;
 use crate::publish::route::{submit_batches, submit_batches_soon};
+
+/// PUBACKs that are handled while publishers wait for the lock of the outbox.
+const PUBACKS_AT_ONCE: usize = 32;
 
 impl Serving {
     /// Handles complete packets, then gives their messages to the stores. Returns a step if a packet has to wait.
@@ -69,6 +73,7 @@ impl Serving {
             let event = self.handle_packet(packet, &traces)?;
             self.turn
                 .note_bytes_if_refused(&event, unread_before - self.link.unread.len());
+            let is_ack = matches!(event, Event::Acknowledged(_));
             if let Some(step) = self.handle_event(event, qos2)? {
                 if !step.is_next_turn() {
                     // The step can take long, and another connection may take the session over meanwhile.
@@ -76,10 +81,28 @@ impl Serving {
                 }
                 return Ok(Some(step));
             }
+            if is_ack && traces.is_empty() {
+                self.handle_following_pubacks();
+            }
         }
         self.link.release_unread();
         self.pass_on_acknowledgements();
         Ok(self.turn.take_rest().map(Step::Rest).map(Box::new))
+    }
+
+    /// Handles the PUBACKs after an acknowledgement together, without the decoder and under one lock.
+    fn handle_following_pubacks(&mut self) {
+        let (unread, count_max) = (
+            &mut self.link.unread,
+            PUBACKS_AT_ONCE.min(self.turn.work_left()),
+        );
+        let mut acks = ClientAck::plain_pubacks(unread).take(count_max).peekable();
+        if acks.peek().is_none() {
+            return;
+        }
+        let handled = self.session.outbox.handle_pubacks(acks, self.now);
+        unread.advance(handled * ClientAck::PLAIN_PUBACK_BYTES);
+        self.turn.note_work(handled);
     }
 
     /// Whether the next packet may be handled.

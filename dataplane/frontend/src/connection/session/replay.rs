@@ -141,8 +141,6 @@ impl Replay {
         since: Position,
     ) {
         let replays = self.0.get_or_insert_default();
-        let system = SystemSubscription::of(filter, subscription_id);
-        replays.system.extend(system);
         if replays.pending.len() >= PENDING_MAX {
             replays.merge_repeated();
         }
@@ -150,6 +148,13 @@ impl Replay {
         let (number, filter) = (replays.number(), filter.detached());
         let replay = SubscriptionReplay::new(number, filter, options, subscription_id, since);
         replays.pending.push_back(replay);
+    }
+
+    /// A new subscription gets the current values of the `$SYS` topics that it matches.
+    pub(crate) fn begin_system(&mut self, filter: &FilterSpec, id: Option<SubscriptionId>) {
+        if let Some(system) = SystemSubscription::of(filter, id) {
+            self.0.get_or_insert_default().system.push(system);
+        }
     }
 
     /// The outbox has begun to record the topics of live messages.

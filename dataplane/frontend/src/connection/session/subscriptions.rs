@@ -61,6 +61,35 @@ impl Subscriptions {
         }
     }
 
+    /// The same for many. Those that are neighbours in the order need only one search, and move the later ones only once.
+    pub(crate) fn insert_all<'a>(
+        &mut self,
+        filters: impl Iterator<Item = &'a FilterSpec>,
+        location: SubscriptionLocation,
+    ) {
+        let mut texts = Vec::from_iter(filters.map(text_of));
+        texts.sort();
+        texts.dedup();
+        let mut rest = &texts[..];
+        while let Some(first) = rest.first() {
+            let count = match self.find(first) {
+                Ok(at) => {
+                    self.0[at].location = location;
+                    1
+                }
+                Err(at) => {
+                    let next = self.0.get(at).map(|next| &*next.text);
+                    let count = rest.partition_point(|text| next.is_none_or(|next| **text < *next));
+                    let new = rest[..count].iter().map(|text| Box::from(&**text));
+                    self.0
+                        .insert_many(at, new.map(|text| Subscription { text, location }));
+                    count
+                }
+            };
+            rest = &rest[count..];
+        }
+    }
+
     /// Returns where the subscription was kept, if there was one.
     pub(crate) fn remove(&mut self, filter: &FilterSpec) -> Option<SubscriptionLocation> {
         let at = self.find(&text_of(filter)).ok()?;
@@ -104,5 +133,35 @@ fn text_of(filter: &FilterSpec) -> Cow<'_, str> {
     match filter.share {
         None => Cow::Borrowed(filter.filter.as_str()),
         Some(_) => Cow::Owned(filter.to_string()),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::SubscriptionLocation::{Inbox, Node};
+    use super::*;
+
+    /// Some of six filters, in no order, and each of them twice.
+    fn filters(choice: u8) -> Vec<FilterSpec> {
+        let all = ["c", "$share/g/a", "a/#", "d", "a", "b"]
+            .into_iter()
+            .enumerate();
+        let chosen = all.filter(|(bit, _)| choice >> bit & 1 == 1);
+        let twice = chosen.clone().chain(chosen);
+        Vec::from_iter(twice.map(|(_, text)| FilterSpec::try_from(text).unwrap()))
+    }
+
+    #[test]
+    fn inserting_many_is_inserting_each() {
+        for (known, new) in (0..64).flat_map(|known| (0..64).map(move |new| (known, new))) {
+            let (mut together, mut singly) = (Subscriptions::default(), Subscriptions::default());
+            for (filters, location) in [(filters(known), Inbox), (filters(new), Node)] {
+                together.insert_all(filters.iter(), location);
+                for filter in &filters {
+                    singly.insert(filter, location);
+                }
+            }
+            assert_eq!(format!("{together:?}"), format!("{singly:?}"));
+        }
     }
 }

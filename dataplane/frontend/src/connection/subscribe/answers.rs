@@ -4,7 +4,7 @@ use std::collections::HashSet;
 
 use tessera_inbox::NewSubscription;
 use tessera_limits::{Refusal, TenantLimits};
-use tessera_mqtt::{FilterSpec, ReasonCode, SubscriptionId};
+use tessera_mqtt::{FilterSpec, ReasonCode, RetainHandling, SubscriptionId};
 use tessera_session::{
     SubscribeEntry, SubscribeOutcome, SubscribeRequest, UnsubscribeRequest, sends_retained,
 };
@@ -18,6 +18,7 @@ use crate::connection::session::read_rights::yield_between_judgements;
 use crate::connection::session::subscriptions::SubscriptionLocation;
 use crate::outbox::Position;
 use crate::publish::system_topics::{matches_figures, refresh_figures, why_silent};
+use crate::tenant::retained_in_flight::Mark;
 
 /// The outcome of each filter of one SUBSCRIBE, and what the SUBACK says about refusals.
 #[derive(Debug, Default)]
@@ -34,8 +35,8 @@ pub(super) struct SubscribeResults {
 struct Accepted {
     for_node: Vec<(usize, NewSubscription)>,
     for_inbox: Vec<(usize, NewSubscription)>,
-    /// Filters that the client did not have before.
-    new: HashSet<FilterSpec>,
+    /// Filters that the client did not have before. `None`: [nothing depends on that](Subscriber::needs_new_filters).
+    new: Option<HashSet<FilterSpec>>,
 }
 
 impl Subscriber<'_> {
@@ -47,6 +48,7 @@ impl Subscriber<'_> {
         self.session.filter_if_set(self.state);
         let since = self.start_recording().await?;
         let (mut accepted, mut results) = (Accepted::default(), SubscribeResults::default());
+        accepted.new = self.needs_new_filters(request).then(HashSet::new);
         for (at, entry) in request.entries.iter().enumerate() {
             let id = request.subscription_id;
             let outcome = self.check((at, entry), id, &mut accepted, &mut results)?;
@@ -63,20 +65,11 @@ impl Subscriber<'_> {
         };
         let added = self.add_stored(&new, storing).await;
         results.note_refusals(added, &positions, &self.tenant.limits)?;
-        for (entry, outcome) in request.entries.iter().zip(&results.outcomes) {
-            // Retained messages have no stamps, so an integration gets none.
-            if let (Ok(filter), Ok(_granted)) = (&entry.target, outcome)
-                && !self.session.is_integration()
-            {
-                let handling = entry.options.retain_handling;
-                // `remove`: if a packet names a filter twice, only the first one is new.
-                if sends_retained(handling, accepted.new.remove(filter), filter.is_shared()) {
-                    let id = request.subscription_id;
-                    self.session.replay.begin(filter, entry.options, id, since);
-                }
-            }
-        }
         self.state.until_suback_may_leave(self.tenant.id).await?;
+        // Retained messages have no stamps, so an integration gets none.
+        if !self.session.is_integration() {
+            self.begin_replays(request, &results.outcomes, accepted.new, since);
+        }
         let mut filters = request.entries.iter().flat_map(|entry| &entry.target);
         if filters.any(|filter| matches_figures(&filter.filter)) {
             Box::pin(refresh_figures(self.state, &self.tenant)).await;
@@ -92,6 +85,51 @@ impl Subscriber<'_> {
         };
         self.session.replay.note_recording();
         Ok(self.session.outbox.start_recording(queue_end))
+    }
+
+    /// Has the retained messages sent for the granted subscriptions. All publishers must see these by now.
+    fn begin_replays(
+        &mut self,
+        request: &SubscribeRequest,
+        outcomes: &[SubscribeOutcome],
+        mut new: Option<HashSet<FilterSpec>>,
+        since: Position,
+    ) {
+        let (id, mut may_have_retained) = (request.subscription_id, None);
+        for (entry, outcome) in request.entries.iter().zip(outcomes) {
+            let (Ok(filter), Ok(_granted)) = (&entry.target, outcome) else {
+                continue;
+            };
+            // `remove`: if a packet names a filter twice, only the first one is new.
+            let is_new = new.as_mut().is_some_and(|new| new.remove(filter));
+            if sends_retained(entry.options.retain_handling, is_new, filter.is_shared()) {
+                self.session.replay.begin_system(filter, id);
+                if *may_have_retained.get_or_insert_with(|| self.may_have_retained()) {
+                    self.session.replay.begin(filter, entry.options, id, since);
+                }
+            }
+        }
+    }
+
+    /// Whether the tenant may have a retained message, stored or on its way. If not, no filter needs a search.
+    fn may_have_retained(&self) -> bool {
+        let mark = Mark::now(&self.tenant.retained_in_flight);
+        !(mark.is_settled() && self.state.retain.is_empty_at_once(self.tenant.id))
+    }
+
+    /// Whether it matters which filters the client has already: for its limit, or for their retained messages.
+    fn needs_new_filters(&self, request: &SubscribeRequest) -> bool {
+        let count = (self.session.subscriptions.len() + request.entries.len()) as u64;
+        let mut handlings = request
+            .entries
+            .iter()
+            .map(|entry| entry.options.retain_handling);
+        count > self.subscriptions_max() || handlings.any(|one| one == RetainHandling::SendIfNew)
+    }
+
+    fn subscriptions_max(&self) -> u64 {
+        let limits = &self.tenant.limits;
+        limits.read(|values, _| values.at_most(LimitCode::ClientSubscriptionsMax))
     }
 
     /// Whether the client may have a subscription. If so, adds it to `accepted`.
@@ -115,14 +153,13 @@ impl Subscriber<'_> {
             return Ok(results.refuse_with(ReasonCode::TopicFilterInvalid, text));
         }
         let known = &self.session.subscriptions;
-        let is_known = known.contains(filter) || accepted.new.contains(filter);
-        let (limits, limit) = (&self.tenant.limits, LimitCode::ClientSubscriptionsMax);
-        let count = (known.len() + accepted.new.len()) as u64;
-        if !is_known
+        let is_new = |new: &HashSet<_>| !known.contains(filter) && !new.contains(filter);
+        let earlier_new = accepted.new.as_mut().filter(|new| is_new(new));
+        if let Some(earlier_new) = &earlier_new
             && !self.session.is_integration()
-            && count >= limits.read(|values, _| values.at_most(limit))
+            && (known.len() + earlier_new.len()) as u64 >= self.subscriptions_max()
         {
-            return Ok(results.refuse(limits, limit));
+            return Ok(results.refuse(&self.tenant.limits, LimitCode::ClientSubscriptionsMax));
         }
         let location = self.location_of(filter)?;
         if location == SubscriptionLocation::Inbox
@@ -130,8 +167,8 @@ impl Subscriber<'_> {
         {
             return Ok(Err(ReasonCode::UnspecifiedError));
         }
-        if !is_known {
-            accepted.new.insert(filter.clone());
+        if let Some(earlier_new) = earlier_new {
+            earlier_new.insert(filter.clone());
         }
         let new = NewSubscription {
             filter: filter.clone(),

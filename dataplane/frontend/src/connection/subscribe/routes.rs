@@ -64,9 +64,7 @@ impl Subscriber<'_> {
             return Err(error.into());
         }
         let known = &mut self.session.subscriptions;
-        for filter in filters() {
-            known.insert(filter, SubscriptionLocation::Node);
-        }
+        known.insert_all(filters(), SubscriptionLocation::Node);
         Ok(refusals)
     }
 

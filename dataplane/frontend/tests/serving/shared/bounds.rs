@@ -33,6 +33,63 @@ async fn a_member_that_does_not_acknowledge_gets_no_more_than_its_window() {
 }
 
 #[tokio::test(start_paused = true)]
+async fn a_busy_member_has_its_turns_again_after_it_has_acknowledged() {
+    const BUSY_AT: usize = 256;
+    // One PUBACK takes another way through the server than a row of them.
+    for acknowledged in [1, 100] {
+        let harness = Harness::start().await.unhurried();
+        let mut publisher = publisher(&harness).await;
+        let mut quick = member(&harness, &Hello::new(ACME, "quick"), Qos::AtLeastOnce).await;
+        let mut slow = member(&harness, &Hello::new(ACME, "slow"), Qos::AtLeastOnce).await;
+        // Both are asked while they are busy, and then get one message more.
+        publish_jobs(&mut publisher, 2 * (BUSY_AT + 1)).await;
+        let mut pubacks = Vec::new();
+        for _ in 0..=BUSY_AT {
+            next_publish(&mut slow).await;
+            let [high, low] = next_publish(&mut quick)
+                .await
+                .packet_id
+                .unwrap()
+                .get()
+                .to_be_bytes();
+            pubacks.push([0x40, 2, high, low]);
+        }
+        quick.send_bytes(&pubacks[0]).await;
+        quick.expect_nothing().await;
+        quick
+            .send_bytes(pubacks[1..=acknowledged].as_flattened())
+            .await;
+        quick.expect_nothing().await;
+        for _ in 0..acknowledged {
+            publish_jobs(&mut publisher, 1).await;
+            slow.expect_nothing().await;
+            next_publish(&mut quick).await;
+        }
+    }
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_puback_for_qos_2_ends_the_connection_also_in_a_row_of_others() {
+    let harness = Harness::start().await;
+    let mut publisher = publisher(&harness).await;
+    let mut member = member(&harness, &Hello::new(ACME, "member"), Qos::ExactlyOnce).await;
+    publish_jobs(&mut publisher, 2).await;
+    publisher.publish("jobs/x", "", Qos::ExactlyOnce, 1).await;
+    let mut pubacks = Vec::new();
+    for _ in 0..3 {
+        let [high, low] = next_publish(&mut member)
+            .await
+            .packet_id
+            .unwrap()
+            .get()
+            .to_be_bytes();
+        pubacks.extend([0x40, 2, high, low]);
+    }
+    member.send_bytes(&pubacks).await;
+    assert_eq!(member.ended_with().await, ReasonCode::ProtocolError);
+}
+
+#[tokio::test(start_paused = true)]
 async fn a_busy_shared_subscription_does_not_keep_a_member_from_its_other_one() {
     let harness = Harness::start().await.unhurried();
     let hello = Hello {
