@@ -25,7 +25,7 @@ mod footprint;
 pub(crate) mod growth;
 pub(crate) mod pairs;
 pub(crate) mod programs;
-mod rows;
+pub(crate) mod rows;
 mod table;
 mod tls;
 

@@ -58,7 +58,7 @@ pub(crate) struct CostOptions {
     profiles: Option<PathBuf>,
 }
 
-/// What one message or connection costs.
+/// What one message, connection or subscription costs.
 #[derive(Debug, Serialize)]
 struct Cost {
     path: &'static str,

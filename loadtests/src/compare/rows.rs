@@ -10,7 +10,7 @@ mod latency;
 mod offline;
 mod ramp;
 mod retain;
-mod subscribe;
+pub(crate) mod subscribe;
 pub(super) mod traffic;
 pub(super) mod workload;
 
@@ -41,7 +41,7 @@ pub(crate) enum Row {
     Offline,
     /// The clients of those sessions come back, and get their queued messages
     Backlog,
-    /// 10 clients subscribe to 100,000 different filters with wildcards
+    /// 40 clients subscribe to 400,000 different filters with wildcards
     Subscribe,
     /// 10 publishers set the retained messages of 10,000 topics
     Retain,

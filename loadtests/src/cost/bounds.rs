@@ -17,7 +17,7 @@ const ALLOCATIONS_MORE: f64 = 0.05;
 const SYSTEM_CALLS_MORE: f64 = 0.05;
 
 const HEADER: &str = "\
-# The most that one message, or one connection, may cost a node. `.ci/run cost` fails if it costs more.
+# The most that one message, connection or subscription may cost a node. `.ci/run cost` fails if it costs more.
 # After a change that is worth its cost, or that saves something:
 #     cargo build --release
 #     target/release/tessera-load cost --bounds .ci/cost.toml --renew

@@ -1,4 +1,4 @@
-//! What is counted: the ways of a message, and a connection.
+//! What is counted: the ways of a message, a connection, and a subscription.
 
 use std::time::Duration;
 
@@ -8,11 +8,12 @@ use tessera_mqtt::Qos;
 use super::node::Counter;
 use super::profile::Counts;
 use crate::compare::broker::Broker;
-use crate::compare::clients::arrivals;
+use crate::compare::clients::arrivals::{self, check_suback};
 use crate::compare::clients::blocking::BlockingClient;
 use crate::compare::clients::connections::{Clients, Connections, Outboxes};
 use crate::compare::clients::frames::{Frame, Kind};
 use crate::compare::clients::packets::{self, PublishTemplate, Session};
+use crate::compare::rows::subscribe::{FILTERS_PER_PACKET, packet_from};
 
 /// Messages that the publisher sends at once, in most paths.
 const BURST: usize = 32;
@@ -26,13 +27,18 @@ pub(super) enum Work {
     Messages(Messages),
     /// One client connects and disconnects.
     Connections,
+    /// One client subscribes to more and more filters with wildcards, as in the row `subscribe` of `compare`.
+    Subscriptions,
 }
 
-/// One publisher sends in bursts.
+/// Publishers send in bursts.
 #[derive(Debug, Clone, Copy)]
 pub(super) struct Messages {
     qos: Qos,
+    publishers: usize,
     subscribers: usize,
+    /// Whether the subscribers are the members of a shared subscription.
+    is_shared: bool,
     session: Session,
     /// Whether the subscribers stay connected.
     is_online: bool,
@@ -52,7 +58,7 @@ pub(super) struct Path {
     pub(super) has_bounds: bool,
 }
 
-pub(super) const PATHS: [Path; 9] = [
+pub(super) const PATHS: [Path; 11] = [
     QOS_0,
     QOS_1,
     Path {
@@ -80,11 +86,38 @@ pub(super) const PATHS: [Path; 9] = [
         is_limited: false,
         has_bounds: true,
     },
+    // The row of `compare` with half its publishers: the members become busy, and yet no message waits a second for its
+    // PUBACK in valgrind. Then the node would begin to copy them.
+    Path {
+        name: "shared-bursts",
+        work: Work::Messages(Messages {
+            qos: Qos::AtLeastOnce,
+            publishers: 250,
+            subscribers: 5,
+            is_shared: true,
+            session: Session::Clean,
+            is_online: true,
+            burst: 8,
+        }),
+        times: 6 * 250 * 8,
+        is_limited: false,
+        has_bounds: true,
+    },
+    Path {
+        name: "subscribe",
+        work: Work::Subscriptions,
+        // All counts together must stay within the 10,000 subscriptions that a client may have.
+        times: 16 * FILTERS_PER_PACKET,
+        is_limited: false,
+        has_bounds: true,
+    },
     Path {
         name: "stored",
         work: Work::Messages(Messages {
             qos: Qos::AtLeastOnce,
+            publishers: 1,
             subscribers: 1,
+            is_shared: false,
             session: Session::Stored,
             is_online: true,
             burst: 1,
@@ -109,7 +142,9 @@ impl Path {
             name,
             work: Work::Messages(Messages {
                 qos,
+                publishers: 1,
                 subscribers,
+                is_shared: false,
                 session,
                 is_online: matches!(session, Session::Clean),
                 burst: BURST,
@@ -120,7 +155,7 @@ impl Path {
         }
     }
 
-    /// Counts several times. The results are for one message or connection.
+    /// Counts several times. The results are for one message, connection or subscription.
     pub(super) fn count(
         &self,
         broker: &Broker,
@@ -152,6 +187,17 @@ impl Path {
                     (0..times).try_for_each(|_| connect())
                 }))
             }
+            Work::Subscriptions => {
+                let mut client = BlockingClient::connect(broker, "collector")?;
+                let mut firsts = (0..).step_by(FILTERS_PER_PACKET);
+                Ok(Box::new(move || {
+                    for first in firsts.by_ref().take(times / FILTERS_PER_PACKET) {
+                        client.send(&packet_from(first)?)?;
+                        client.receive(|packet| check_suback(0, packet))??;
+                    }
+                    Ok(())
+                }))
+            }
             Work::Messages(messages) => {
                 let topic = format!("cost/{}", self.name);
                 let mut connections = Connections::new()?;
@@ -164,23 +210,34 @@ impl Path {
 }
 
 impl Messages {
-    /// The publisher is the first client.
+    /// The publishers are the first clients.
     fn connect(
         self,
         connections: &mut Connections,
         broker: &Broker,
         topic: &str,
     ) -> anyhow::Result<()> {
-        arrivals::connect(connections, broker, Session::Clean, "publisher", 1)?;
+        arrivals::connect(
+            connections,
+            broker,
+            Session::Clean,
+            "publisher",
+            self.publishers,
+        )?;
         let count = self.subscribers;
         // A client must not get what another path has left in its session.
         let role = match (self.session, self.is_online) {
             (Session::Stored, true) => "device",
             (Session::Stored, false) if count > 1 => "sleeper",
+            (Session::Clean, _) if self.is_shared => "member",
             (Session::Stored, false) | (Session::Clean, _) => "subscriber",
         };
         let subscribers = arrivals::connect(connections, broker, self.session, role, count)?;
-        let filters = subscribers.clone().map(|client| (client, topic.to_owned()));
+        let filter = match self.is_shared {
+            true => format!("$share/cost/{topic}"),
+            false => topic.to_owned(),
+        };
+        let filters = subscribers.clone().map(|client| (client, filter.clone()));
         arrivals::subscribe(connections, filters, self.qos)?;
         match self.is_online {
             true => Ok(()),
@@ -191,6 +248,7 @@ impl Messages {
     /// Packets that the broker sends for one message.
     fn answers(self) -> usize {
         let deliveries = match self.is_online {
+            true if self.is_shared => 1,
             true => self.subscribers,
             false => 0,
         };
@@ -198,7 +256,7 @@ impl Messages {
     }
 }
 
-/// The publisher sends a burst when the last one has reached everybody.
+/// When the last bursts have reached everybody, the subscribers acknowledge them, and each publisher sends the next.
 #[derive(Debug)]
 struct Bursts {
     messages: Messages,
@@ -208,6 +266,8 @@ struct Bursts {
     left: usize,
     /// Packets that the broker has not sent yet.
     missing: usize,
+    /// The subscriber and the packet identifier of each delivery that is not acknowledged.
+    unacknowledged: Vec<(usize, u16)>,
 }
 
 impl Bursts {
@@ -218,6 +278,7 @@ impl Bursts {
             sent: 0,
             left: 0,
             missing: 0,
+            unacknowledged: Vec::new(),
         })
     }
 
@@ -226,17 +287,25 @@ impl Bursts {
         self.send_burst(&mut connections.out);
         connections
             .serve_until(self, ANSWERS_MAX, |bursts| bursts.missing == 0)
-            .context("packets are missing")
+            .context("packets are missing")?;
+        // The last acknowledgements must not wait until the count is taken.
+        connections.turn(self)
     }
 
     fn send_burst(&mut self, out: &mut Outboxes) {
-        let burst = self.messages.burst.min(self.left);
-        for _ in 0..burst {
-            self.message.write(self.sent, out.of(0));
+        for (client, id) in self.unacknowledged.drain(..) {
+            out.of(client).extend_from_slice(&packets::puback(id));
+        }
+        let Messages {
+            publishers, burst, ..
+        } = self.messages;
+        let count = self.left.min(publishers * burst);
+        for number in 0..count {
+            self.message.write(self.sent, out.of(number / burst));
             self.sent += 1;
         }
-        self.left -= burst;
-        self.missing = burst * self.messages.answers();
+        self.left -= count;
+        self.missing = count * self.messages.answers();
     }
 }
 
@@ -248,7 +317,7 @@ impl Clients for Bursts {
         out: &mut Outboxes,
     ) -> anyhow::Result<()> {
         match (packet.kind(), packet.packet_id()) {
-            (Kind::Publish, Some(id)) => out.of(client).extend_from_slice(&packets::puback(id)),
+            (Kind::Publish, Some(id)) => self.unacknowledged.push((client, id)),
             (Kind::Publish, None) | (Kind::PubAck, _) => {}
             (
                 Kind::ConnAck

@@ -13,9 +13,10 @@ use crate::compare::clients::frames::Frame;
 use crate::compare::clients::packets::{self, Session};
 use crate::compare::figure::{CpuMeter, Figure, MemoryMeter, wait_until_idle};
 
-const CONNECTIONS: usize = 10;
-const FILTERS: usize = 100_000;
-const FILTERS_PER_PACKET: usize = 100;
+const CONNECTIONS: usize = 40;
+/// With fewer, a fast broker uses too little CPU time to measure.
+const FILTERS: usize = 400_000;
+pub(crate) const FILTERS_PER_PACKET: usize = 100;
 /// The same number for each client: brokers limit how many filters a client may have.
 const FILTERS_PER_CLIENT: usize = FILTERS / CONNECTIONS;
 
@@ -70,18 +71,20 @@ impl Subscribers {
             return Ok(());
         }
         let first = client * FILTERS_PER_CLIENT + *sent;
-        let numbers = first..first + FILTERS_PER_PACKET;
         *sent += FILTERS_PER_PACKET;
         self.unanswered += 1;
-        let filters: Vec<String> = numbers.map(filter).collect();
-        let filters = filters.iter().map(String::as_str);
-        let packet = packets::subscribe(1, filters, Qos::AtMostOnce)?;
-        out.of(client).extend_from_slice(&packet);
+        out.of(client).extend_from_slice(&packet_from(first)?);
         Ok(())
     }
 }
 
-/// 1,000 places with 100 filters each.
+/// The SUBSCRIBE that begins with the filter of this number.
+pub(crate) fn packet_from(first: usize) -> anyhow::Result<Vec<u8>> {
+    let filters = Vec::from_iter((first..first + FILTERS_PER_PACKET).map(filter));
+    packets::subscribe(1, filters.iter().map(String::as_str), Qos::AtMostOnce)
+}
+
+/// Places with 100 filters each.
 fn filter(number: usize) -> String {
     format!("compare/{}/+/{}/#", number / 100, number % 100)
 }
