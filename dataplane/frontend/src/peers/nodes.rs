@@ -7,10 +7,11 @@ use tessera_dist::{Dist, NodeSession};
 use tessera_inbox::{Nodes, Registration};
 use tessera_mqtt::ClientId;
 use tessera_shard::Transport;
-use tessera_store_base::fences::Fences;
+use tessera_store_base::fences::{Fences, SessionStamp};
 use tessera_tenancy::TenantId;
 
 use super::Peers;
+use super::shared_rounds::SharedRounds;
 use super::wire::Request;
 
 #[derive(Debug)]
@@ -18,6 +19,8 @@ struct ClusterNodes {
     dist: Dist,
     retain: Fences,
     peers: Peers,
+    /// The outcome of a round is the stamp that it has tried to fence, and whether that has worked.
+    fence_rounds: SharedRounds<(SessionStamp, bool)>,
 }
 
 /// What the inbox asks of the cluster: who is live, as `dist` says, and takeovers, which are calls between
@@ -32,6 +35,7 @@ pub(crate) fn cluster_nodes(
         dist,
         retain,
         peers,
+        fence_rounds: SharedRounds::default(),
     })
 }
 
@@ -77,14 +81,37 @@ impl Nodes for ClusterNodes {
 }
 
 impl ClusterNodes {
-    /// The other front ends refuse the session's messages once they show its end. They are asked first, so a fence in a
-    /// store proves that this is done, for all tenants that it covers.
+    /// All devices of a dead node come here at the same moment, so they share the work.
     async fn fence_all(&self, tenant: TenantId, ended: NodeSession, inbox: &Fences) -> bool {
         let Some(up_to) = self.dist.ended_stamp(tenant, ended) else {
             return self.dist.is_forgotten(tenant, ended);
         };
-        let mut unfenced = vec![self.dist.fences(), inbox, &self.retain];
-        unfenced.retain(|store| !store.is_fenced(tenant, up_to));
+        if self.unfenced(tenant, up_to, inbox).is_empty() {
+            return true;
+        }
+        let fence = || Box::pin(self.fence_stores(tenant, up_to, inbox));
+        let round = async { (up_to, fence().await) };
+        match self.fence_rounds.run(tenant, round).await {
+            (tried, is_fenced) if tried == up_to => is_fenced,
+            _another_session => fence().await,
+        }
+    }
+
+    fn unfenced<'a>(
+        &'a self,
+        tenant: TenantId,
+        up_to: SessionStamp,
+        inbox: &'a Fences,
+    ) -> Vec<&'a Fences> {
+        let mut stores = vec![self.dist.fences(), inbox, &self.retain];
+        stores.retain(|store| !store.is_fenced(tenant, up_to));
+        stores
+    }
+
+    /// The other front ends refuse the session's messages once they show its end. They are asked first, so a fence in a
+    /// store proves that this is done, for all tenants that it covers.
+    async fn fence_stores(&self, tenant: TenantId, up_to: SessionStamp, inbox: &Fences) -> bool {
+        let unfenced = self.unfenced(tenant, up_to, inbox);
         if unfenced.is_empty() {
             return true;
         }

@@ -1,5 +1,6 @@
 //! How long devices wait after the process of a node was killed.
 
+use futures_util::future::try_join_all;
 use tokio::time::Instant;
 
 use super::*;
@@ -118,6 +119,35 @@ fn a_power_failure_pauses_the_other_nodes_but_ends_none_of_their_connections() {
             assert_eq!(payloads(&mut device, MOMENT).await?, ["on"; 20]);
             nodes.until_recovered().await?;
         }
+        Ok(())
+    });
+}
+
+#[test]
+fn the_devices_of_a_dead_node_share_the_calls_that_fence_it() {
+    const DEVICES: u64 = 60;
+    on_nodes(3, async |nodes| {
+        let (tenant, calls) = (
+            nodes.new_tenant(ProtocolVersion::V5)?,
+            &nodes.world.env.peers,
+        );
+        let connect_all = |node| {
+            let connect =
+                move |number: u64| async move { tenant.stored(node, &number.to_string()).await };
+            try_join_all((0..DEVICES).map(connect))
+        };
+        let _former = connect_all(0).await?;
+        let session = nodes.process(0)?.stores.dist.node_session(tenant.id());
+        let dist = nodes.process(1)?.stores.dist;
+        nodes.world.nodes[0].request_stop(Stop::Kill, AWAY);
+        let at_the_end = async {
+            dist.until_ended(tenant.id(), session).await;
+            calls.frames()
+        };
+        let (before, moved) = tokio::join!(at_the_end, connect_all(1));
+        moved?;
+        let frames = calls.frames() - before;
+        assert!(frames < DEVICES / 2, "{frames} frames");
         Ok(())
     });
 }
