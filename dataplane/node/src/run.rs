@@ -326,8 +326,10 @@ impl Node {
         tasks: &Tasks,
     ) -> Admin {
         let member = self.member.as_ref();
-        let quorums =
-            member.map(|member| Quorums::new(member.membership.clone(), self.engine.clone()));
+        let quorums = member.map(|member| {
+            let (membership, view) = (member.membership.clone(), member.view.clone());
+            Quorums::new(membership, view, self.engine.clone())
+        });
         if let Some(quorums) = &quorums {
             tasks.spawn_until_stop(quorums.clone().keep_watching());
         }
