@@ -399,7 +399,7 @@ type Cluster struct {
 	// stop a node. Dispensable members do not count.
 	IsSettled bool `json:"is_settled"`
 	// Which formats and features the members may use. An operator raises it after an upgrade, up to the lowest `level_max`
-	// of the members. This version knows the levels up to 5.
+	// of the members. This version knows the levels up to 6.
 	Level int64 `json:"level"`
 	// All nodes that belong to the cluster, or did.
 	Members []ClusterMember `json:"members"`

@@ -9,7 +9,7 @@ use utoipa::ToSchema;
 #[non_exhaustive]
 pub struct Cluster {
     /// Which formats and features the members may use. An operator raises it after an upgrade, up to the lowest `level_max`
-    /// of the members. This version knows the levels up to 5.
+    /// of the members. This version knows the levels up to 6.
     pub level: u16,
     /// Whether all members answer, none leaves or is behind, and all data is where it should be. Wait for it before you stop a node.
     /// Dispensable members do not count.

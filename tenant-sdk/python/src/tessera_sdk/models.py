@@ -827,7 +827,7 @@ class Cluster(TypedDict):
     """
     level: int
     """Which formats and features the members may use. An operator raises it after an upgrade, up to the lowest
-    `level_max` of the members. This version knows the levels up to 5.
+    `level_max` of the members. This version knows the levels up to 6.
     """
     members: list[ClusterMember]
     """All nodes that belong to the cluster, or did."""

@@ -576,7 +576,7 @@ export interface Cluster {
   is_settled: boolean;
   /**
    * Which formats and features the members may use. An operator raises it after an upgrade, up to the lowest
-   * `level_max` of the members. This version knows the levels up to 5.
+   * `level_max` of the members. This version knows the levels up to 6.
    */
   level: number;
   /** All nodes that belong to the cluster, or did. */
