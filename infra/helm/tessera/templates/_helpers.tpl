@@ -45,7 +45,10 @@ readinessProbe:
 {{/* Takes the root and a size. */}}
 {{- define "tessera.dataVolume" -}}
 volumeClaimTemplates:
-  - metadata:
+  {{- /* Kubernetes would add apiVersion and kind, and Argo CD would show that as a difference for ever. */}}
+  - apiVersion: v1
+    kind: PersistentVolumeClaim
+    metadata:
       name: data
     spec:
       accessModes: [ReadWriteOnce]

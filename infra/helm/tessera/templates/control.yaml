@@ -11,6 +11,7 @@ apiVersion: apps/v1
 kind: {{ if $platformKey }}Deployment{{ else }}StatefulSet{{ end }}
 metadata:
   name: {{ .Release.Name }}-control
+  namespace: {{ quote .Release.Namespace }}
   labels: {{- $labels | nindent 4 }}
 spec:
   {{- /* `helm upgrade --reuse-values` has only the values of the former chart. */}}
@@ -112,6 +113,7 @@ apiVersion: policy/v1
 kind: PodDisruptionBudget
 metadata:
   name: {{ .Release.Name }}-control
+  namespace: {{ quote .Release.Namespace }}
   labels: {{- $labels | nindent 4 }}
 spec:
   maxUnavailable: 1
@@ -122,6 +124,7 @@ apiVersion: v1
 kind: Service
 metadata:
   name: {{ .Release.Name }}-control
+  namespace: {{ quote .Release.Namespace }}
   labels: {{- $labels | nindent 4 }}
 spec:
   selector: {{- $labels | nindent 4 }}

@@ -6,6 +6,7 @@ apiVersion: networking.k8s.io/v1
 kind: NetworkPolicy
 metadata:
   name: {{ .Release.Name }}-integrate
+  namespace: {{ quote .Release.Namespace }}
   labels: {{- $labels | nindent 4 }}
 spec:
   podSelector:

@@ -5,6 +5,7 @@ apiVersion: apps/v1
 kind: Deployment
 metadata:
   name: {{ .Release.Name }}-integrate
+  namespace: {{ quote .Release.Namespace }}
   labels: {{- $labels | nindent 4 }}
 spec:
   replicas: {{ $values.replicas }}
@@ -63,6 +64,7 @@ apiVersion: policy/v1
 kind: PodDisruptionBudget
 metadata:
   name: {{ .Release.Name }}-integrate
+  namespace: {{ quote .Release.Namespace }}
   labels: {{- $labels | nindent 4 }}
 spec:
   maxUnavailable: 1
@@ -74,6 +76,7 @@ apiVersion: v1
 kind: Service
 metadata:
   name: {{ .Release.Name }}-internal-mqtt
+  namespace: {{ quote .Release.Namespace }}
   labels: {{- include "tessera.labels" (list . "node") | nindent 4 }}
 spec:
   selector: {{- include "tessera.labels" (list . "node") | nindent 4 }}

@@ -2,6 +2,7 @@ apiVersion: v1
 kind: ConfigMap
 metadata:
   name: {{ .Release.Name }}-node
+  namespace: {{ quote .Release.Namespace }}
   labels: {{- include "tessera.labels" (list . "node") | nindent 4 }}
 data:
   node.toml: |

@@ -4,6 +4,7 @@ apiVersion: v1
 kind: Service
 metadata:
   name: {{ .Release.Name }}-node
+  namespace: {{ quote .Release.Namespace }}
   labels: {{- $labels | nindent 4 }}
 spec:
   clusterIP: None
@@ -19,6 +20,7 @@ apiVersion: v1
 kind: Service
 metadata:
   name: {{ $.Release.Name }}-{{ $name }}
+  namespace: {{ quote $.Release.Namespace }}
   labels: {{- $labels | nindent 4 }}
   annotations: {{ .serviceAnnotations | default dict | toJson }}
 spec:

@@ -1,10 +1,16 @@
 {{- $labels := include "tessera.labels" (list . "node") -}}
 {{- $set := include "tessera.nodeSet" . | fromYaml -}}
+{{- /* Kubernetes accepts a StatefulSet whose name has over 52 characters, and then cannot create its pods. */}}
+{{- $lengthMax := sub 52 (len (ternary "-control" "-node" (empty .Values.secrets.platformKey))) }}
+{{- if gt (len .Release.Name) $lengthMax }}
+  {{- fail (printf "the name of the release may have at most %d characters" $lengthMax) }}
+{{- end -}}
 # It is apart from node.toml, so that another number of replicas restarts no pod.
 apiVersion: v1
 kind: ConfigMap
 metadata:
   name: {{ .Release.Name }}-founders
+  namespace: {{ quote .Release.Namespace }}
   labels: {{- $labels | nindent 4 }}
 data:
   {{- $founders := list }}
@@ -17,6 +23,7 @@ apiVersion: apps/v1
 kind: StatefulSet
 metadata:
   name: {{ .Release.Name }}-node
+  namespace: {{ quote .Release.Namespace }}
   labels: {{- $labels | nindent 4 }}
 spec:
   serviceName: {{ .Release.Name }}-node
@@ -105,6 +112,7 @@ apiVersion: policy/v1
 kind: PodDisruptionBudget
 metadata:
   name: {{ .Release.Name }}-node
+  namespace: {{ quote .Release.Namespace }}
   labels: {{- $labels | nindent 4 }}
 spec:
   # Three nodes vote for a key range, however many there are.
