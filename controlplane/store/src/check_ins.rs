@@ -117,6 +117,27 @@ impl Tx {
             .collect()
     }
 
+    /// The nodes whose last check-in is at least so old. It reads no profile, so a damaged one cannot stop a control plane.
+    pub async fn nodes_silent_for(
+        &mut self,
+        time: Duration,
+    ) -> Result<Vec<(NodeId, Incarnation)>, StoreError> {
+        let rows = sqlx::query!(
+            "select node_id, incarnation from node_check_ins
+            where checked_in_at <= now() - make_interval(secs => $1) order by checked_in_at desc limit $2",
+            time.as_secs_f64(),
+            NODES_MAX
+        )
+        .fetch_all(&mut *self.sql)
+        .await?;
+        rows.into_iter()
+            .map(|row| {
+                let node = NodeId(parsed(&row.node_id, "node id")?);
+                Ok((node, Incarnation(unsigned(row.incarnation)?)))
+            })
+            .collect()
+    }
+
     /// Returns for how long the node has checked in without a gap, and the problem that it named before.
     async fn save_check_in(
         &mut self,

@@ -54,9 +54,7 @@ impl App {
         let began = Instant::now();
         let mut tx = self.store.begin(View::Platform).await?;
         let gone = tx.gone_nodes().await?;
-        let check_ins = tx.check_ins().await?.into_iter();
-        let overdue = check_ins.filter(|row| row.silent_for >= CHECK_IN_OVERDUE_AFTER);
-        let overdue = overdue.map(|row| (row.node, row.incarnation)).collect();
+        let overdue = tx.nodes_silent_for(CHECK_IN_OVERDUE_AFTER).await?;
         self.device_secret_key.choose(&mut tx, &gone).await?;
         let level = tx.raised_level().await?;
         let has_variables = level >= Some(ClusterLevel::POLICY_VARIABLES);
@@ -68,7 +66,7 @@ impl App {
                 .store(is_pushing_labels, Ordering::Relaxed);
         }
         self.hub.set_gone(gone, began);
-        self.hub.set_overdue(overdue);
+        self.hub.set_overdue(overdue.into_iter().collect());
         self.raised_level.set(level, began);
         let is_raised = self.raised_level.get() >= Some(StoredForm::Conversion.level());
         self.store.announce_restores(is_raised);
