@@ -74,6 +74,9 @@ enum Command {
         /// Prints every event.
         #[arg(long)]
         trace: bool,
+        /// Writes what the nodes log to standard error.
+        #[arg(long)]
+        log: bool,
         /// Also rolls a disk back when a member that is behind cannot know it.
         #[arg(long)]
         any_rollback: bool,
@@ -157,8 +160,14 @@ fn main() -> std::io::Result<ExitCode> {
         Command::One {
             seed,
             trace,
+            log,
             any_rollback,
-        } => one(seed, course(any_rollback), trace),
+        } => {
+            if log {
+                log_nodes();
+            }
+            one(seed, course(any_rollback), trace)
+        }
         Command::Failover { seeds } => {
             failover(seeds)?;
             Ok(ExitCode::SUCCESS)
