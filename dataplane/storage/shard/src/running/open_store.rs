@@ -178,6 +178,8 @@ impl OpenStore {
             Ok(()) => Ok(()),
             Err(error) => {
                 tracing::error!(shard = %record.shard, %error, "a replica could not be created");
+                // The leader would otherwise ask again without end, and the node would never repair itself.
+                error.report_to(self.setup.fence.damage());
                 Err(Refusal::Unavailable)
             }
         }
@@ -220,6 +222,7 @@ impl OpenStore {
             if let Err(error) = self.start_child(&split, stripe).await {
                 let shard = split.extent.shard;
                 tracing::error!(%shard, %error, "the new shard of a split could not be started");
+                error.report_to(self.setup.fence.damage());
             }
         }
         self.replicas.note_epochs();
