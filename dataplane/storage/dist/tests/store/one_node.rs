@@ -421,6 +421,10 @@ async fn a_node_acts_only_once_it_shows_its_own_session_and_so_all_routes_of_bef
     };
     note(&former, granted);
     assert_eq!(holds(), [false; 2]);
+    // A replica that has just been opened is offered for entering only once it has caught up.
+    while dist.shards_to_enter().len() < 2 {
+        tokio::task::yield_now().await;
+    }
     enter(&dist).await;
     note(&former, granted);
     assert_eq!(holds(), [false; 2], "the grant was for another session");
