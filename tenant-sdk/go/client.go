@@ -14,7 +14,7 @@ import (
 )
 
 // Version is the version of this SDK.
-const Version = "0.5.0-dev"
+const Version = "0.5.0"
 
 const (
 	connectTimeout = 5 * time.Second

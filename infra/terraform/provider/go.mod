@@ -7,7 +7,7 @@ require (
 	github.com/hashicorp/terraform-plugin-framework-validators v0.19.0
 	github.com/hashicorp/terraform-plugin-go v0.31.0
 	github.com/hashicorp/terraform-plugin-testing v1.16.0
-	tessera.internal/tessera v0.5.0-dev
+	tessera.internal/tessera v0.5.0
 )
 
 replace tessera.internal/tessera => ../../../tenant-sdk/go

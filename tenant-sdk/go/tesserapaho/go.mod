@@ -4,7 +4,7 @@ go 1.26.0
 
 require (
 	github.com/eclipse/paho.golang v0.24.0
-	tessera.internal/tessera v0.5.0-dev
+	tessera.internal/tessera v0.5.0
 )
 
 require (
