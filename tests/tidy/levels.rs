@@ -2,6 +2,8 @@
 
 use std::collections::BTreeMap;
 
+use crate::repository::{assert_none, files, read};
+
 const SOURCE: &str = include_str!("../../libs/tenancy/src/cluster_level.rs");
 const STORED_FORMS: &str = include_str!("../../libs/tenancy/src/stored_form.rs");
 
@@ -42,4 +44,30 @@ fn stored_forms_keep_the_levels_of_their_release() {
     let words = arms.split(|c: char| !c.is_alphanumeric());
     let words = Vec::from_iter(words.filter(|word| !["", "Self"].contains(word)));
     assert_eq!(words.join(" "), RELEASED_FORMS);
+}
+
+#[test]
+fn stores_and_front_end_ask_for_older_forms_in_one_module_of_each_crate() {
+    let mut faults = Vec::new();
+    for path in files(".rs").filter(|path| knows_only_current_forms(path)) {
+        let text = read(path);
+        let code = text.split("#[cfg(test)]\nmod tests {").next().unwrap();
+        for (number, line) in (1..).zip(code.lines()) {
+            let line = line.split("//").next().unwrap();
+            if line.contains(".may_store(") || line.contains("StoredForm::") {
+                faults.push(format!("{path}:{number}: move this to `held_level.rs`"));
+            }
+        }
+    }
+    assert_none(&faults);
+}
+
+fn knows_only_current_forms(path: &str) -> bool {
+    let Some((folder, file)) = path.split_once("/src/") else {
+        return false;
+    };
+    let mut modules = file.trim_end_matches(".rs").split('/');
+    (folder.starts_with("dataplane/storage/") || folder == "dataplane/frontend")
+        && file != "held_level.rs"
+        && !modules.any(|name| name == "tests")
 }

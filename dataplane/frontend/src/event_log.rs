@@ -11,8 +11,9 @@ use tessera_events::Event;
 use tessera_inbox::{LogBounds, Note, SessionError};
 use tessera_limits::TenantLimits;
 use tessera_shard::ReadError;
-use tessera_tenancy::{EventLog, LimitCode, StoredForm, TenantId};
+use tessera_tenancy::{EventLog, LimitCode, TenantId};
 
+use crate::held_level;
 use crate::state::FrontendState;
 
 /// Why a tenant's event log cannot be read or changed.
@@ -63,7 +64,7 @@ pub(crate) fn configured_bounds(limits: &TenantLimits) -> Option<LogBounds> {
 impl FrontendState {
     /// The bounds of the tenant's log, if this node adds to it.
     pub(crate) fn log_bounds(&self, limits: &TenantLimits) -> Option<LogBounds> {
-        configured_bounds(limits).filter(|_| self.level.may_store(StoredForm::EventLog))
+        configured_bounds(limits).filter(|_| held_level::has_event_log(&self.level))
     }
 
     /// The same with the reason if it does not.
@@ -91,7 +92,7 @@ impl FrontendState {
 
     /// The tenant's setting `event_log` was switched off.
     pub(crate) fn close_log(&self, tenant: TenantId) {
-        if self.level.may_store(StoredForm::EventLog) && self.inbox.leads_tenant(tenant) {
+        if held_level::has_event_log(&self.level) && self.inbox.leads_tenant(tenant) {
             // Submitted here, so that it comes before the connections of a log that is switched on again. If it is lost,
             // the log is closed when nobody has used it for a while.
             drop(self.inbox.close_log(tenant));

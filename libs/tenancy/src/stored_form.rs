@@ -2,6 +2,8 @@
 //!
 //! `--cluster-level-max` keeps the way back to an older release open, so the disks must have nothing that this release cannot
 //! read. The way back needs no older form between processes, and none is sent.
+//!
+//! Each store and the front end has its older writers, and all its questions about these forms, in a module `held_level`.
 
 use crate::ClusterLevel;
 

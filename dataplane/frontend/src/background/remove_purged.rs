@@ -10,10 +10,11 @@ use std::time::Duration;
 use futures_util::future::try_join_all;
 use tessera_mqtt::{TopicFilter, TopicName};
 use tessera_retain::BrowseRequest;
-use tessera_tenancy::{StoredForm, TenantId};
+use tessera_tenancy::TenantId;
 use tokio::task::yield_now;
 use tokio::time::sleep;
 
+use crate::held_level;
 use crate::state::FrontendState;
 
 /// Messages of one step. That leaves most of the tenant's queue of commands to its devices.
@@ -51,7 +52,7 @@ async fn search_in_turns(state: &FrontendState) {
         if !std::mem::take(&mut has_advanced) || searches.is_empty() {
             sleep(PAUSE).await;
         }
-        if !state.level.may_store(StoredForm::PurgedRetained) {
+        if !held_level::removes_purged(&state.level) {
             continue;
         }
         // A purge during a search gets another search after that one.

@@ -3,14 +3,13 @@
 use futures_util::future::try_join_all;
 use tessera_mqtt::ClientId;
 use tessera_tenancy::stored::{MessageExcerpt, PAGE_BYTES_MAX, StoredResponse, count_within};
-use tessera_tenancy::{
-    ClusterLevel, NodeRequestKind, NodeResponse, ObjectId, StoredForm, TenantId,
-};
+use tessera_tenancy::{ClusterLevel, NodeRequestKind, NodeResponse, ObjectId, TenantId};
 
 use super::error::RequestError;
 use super::excerpt::ReadTime;
 use crate::connected::mailboxes::MailboxRequest;
 use crate::frontend::Frontend;
+use crate::held_level;
 use crate::outbox::ListedClient;
 use crate::peers::{Request, Response};
 
@@ -21,7 +20,7 @@ impl Frontend {
         integration: ObjectId,
     ) -> Result<NodeResponse, RequestError> {
         let state = &self.state;
-        if !state.level.may_store(StoredForm::Integrations) {
+        if !held_level::has_integrations(&state.level) {
             return Ok(NodeResponse::Unavailable);
         }
         let mut backlog = state.inbox.integration(tenant, integration).await?.backlog;
@@ -114,7 +113,7 @@ impl Frontend {
         through: Option<u64>,
     ) -> Result<StoredResponse, RequestError> {
         let state = &self.state;
-        if !state.level.may_store(StoredForm::DropQueued) {
+        if !held_level::drops_queued(&state.level) {
             return Ok(StoredResponse::UpgradeNeeded);
         }
         let dropped = match state

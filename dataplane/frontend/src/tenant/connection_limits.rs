@@ -43,14 +43,6 @@ fn of_tenant(limits: &Arc<TenantLimits>) -> ServerLimits {
     }
 }
 
-/// The same limits for a cluster in which some node may not know large messages.
-pub(crate) fn without_large_messages(mut limits: Arc<ServerLimits>) -> Arc<ServerLimits> {
-    if limits.packet_bytes_max > DecodeLimits::PACKET_BYTES_MAX {
-        Arc::make_mut(&mut limits).packet_bytes_max = DecodeLimits::PACKET_BYTES_MAX;
-    }
-    limits
-}
-
 /// The limits for an integration of a tenant with these. It keeps only those that decide what the tenant may store.
 pub(crate) fn for_integration(of_tenant: &ServerLimits) -> ServerLimits {
     ServerLimits {

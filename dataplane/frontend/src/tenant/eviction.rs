@@ -12,12 +12,13 @@ use tessera_limits::TenantLimits;
 use tessera_mqtt::ClientId;
 use tessera_shard::KnownLevel;
 use tessera_tenancy::integration::is_dead_letter_client;
-use tessera_tenancy::{LimitCode, QueueOverflow, StoredForm};
+use tessera_tenancy::{LimitCode, QueueOverflow};
 use tokio::sync::Notify;
 
 use crate::clock::Environment;
 use crate::counts::TenantCounts;
 use crate::diagnostics::Affected;
+use crate::held_level;
 use crate::metrics::DropReason;
 use crate::outbox::bounds::inbox_bounds;
 
@@ -70,8 +71,8 @@ pub(crate) fn bounds_with_overdraft(limits: &TenantLimits, level: &KnownLevel) -
 /// `None`: there is no limit, or no stored message may be dropped.
 pub(crate) fn evicts_above(limits: &TenantLimits, level: &KnownLevel) -> Option<u64> {
     limits.read(|values, settings| {
-        let may_drop = settings.queue_overflow == QueueOverflow::DropOldest
-            && level.may_store(StoredForm::DropQueued);
+        let may_drop =
+            settings.queue_overflow == QueueOverflow::DropOldest && held_level::drops_queued(level);
         values.get(LimitCode::SessionBytes).filter(|_| may_drop)
     })
 }

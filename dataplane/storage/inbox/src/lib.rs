@@ -36,6 +36,7 @@
 //! - `eviction`, `service/evict.rs`: which queues give way when their tenant's storage is full.
 //! - `backup`: what the rows become in a backup, and [`SessionsCheck`] before they are loaded.
 //!   [`Division`]: how a spread tenant gets those of an ordinary one.
+//! - `held_level`: what differs while the cluster is held below level 5.
 //! - [`Nodes`]: the other nodes of a cluster. `registration`: which node has the connection of a
 //!   client.
 //!
@@ -125,6 +126,7 @@ mod full_scan;
 #[cfg(any(test, feature = "fuzzing"))]
 pub mod fuzzing;
 mod handoff;
+mod held_level;
 mod incidents;
 mod integration;
 mod keys;

@@ -35,8 +35,9 @@ use std::time::Duration;
 use parking_lot::Mutex;
 use tessera_mqtt::{ClientId, Message};
 use tessera_shard::{
-    ChangeError, DiskState, Engine, Freshness, Layout, OpenError, PlacementGroups, Proposal,
-    ProposeError, Query, ReadError, RowError, Rows, Shard, ShardId, ShardStatus, Store, StoreKind,
+    ChangeError, DiskState, Engine, Freshness, KnownLevel, Layout, OpenError, PlacementGroups,
+    Proposal, ProposeError, Query, ReadError, RowError, Rows, Shard, ShardId, ShardStatus, Store,
+    StoreKind,
 };
 use tessera_store_base::fences::Fences;
 use tessera_store_base::payloads::Payloads;
@@ -358,6 +359,10 @@ impl Inbox {
             Some((owner, _)) if owner.deliver_live(message, grant) => LiveOutcome::Delivered,
             Some(_) => LiveOutcome::Offline,
         }
+    }
+
+    fn level(&self) -> &KnownLevel {
+        self.inner.store.level()
     }
 
     /// All keys of a tenant or a partition are in one shard: shards are split between these.

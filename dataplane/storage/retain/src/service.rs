@@ -20,13 +20,14 @@ use tessera_store_base::payloads::{Payloads, Upload};
 use tessera_store_base::{
     DueTenants, ExpiryRound, PartitionFigures, by_partition, try_each_finished,
 };
-use tessera_tenancy::{PrincipalId, StoredForm, TenantId};
+use tessera_tenancy::{PrincipalId, TenantId};
 use tokio::sync::watch;
 
 use crate::apply::Machine;
 use crate::body::{DAMAGED, decode_value, encode_body, encode_large_body};
 use crate::command::{Command, PUT_PART_PREFIX, Reply};
 use crate::error::PutError;
+use crate::held_level;
 use crate::keys::Row;
 use crate::lookup::Lookup;
 use crate::message::{MatchCursor, Matches, PutOutcome, PutRequest, RetainBounds, TenantFigures};
@@ -172,7 +173,8 @@ impl Retain {
         }
     }
 
-    /// Clears a topic, unless another writer has replaced its message. Needs [`StoredForm::PurgedRetained`].
+    /// Clears a topic, unless another writer has replaced its message. Needs
+    /// [`StoredForm::PurgedRetained`](tessera_tenancy::StoredForm::PurgedRetained).
     pub async fn clear_written_by(
         &self,
         tenant: TenantId,
@@ -242,12 +244,11 @@ impl Retain {
             Origin::publisher_of(client, origin.incarnation)
         });
         let origin = request.origin.as_ref().zip(publisher.as_deref());
-        let counts = || self.store.level().may_store(StoredForm::CountedPublishers);
         let origin = origin.map(|(origin, publisher)| Origin {
             publisher,
             number: origin.number,
             floor: origin.floor,
-            counted_max: counts().then(|| counted_max(tenant, request.bounds.messages_max)),
+            counted_max: Some(counted_max(tenant, request.bounds.messages_max)),
         });
         let PutRequest {
             message,
@@ -316,13 +317,14 @@ impl Retain {
         let expiring = requests.iter().filter(|request| {
             request.message.expiry_seconds.is_some() && !request.message.payload.is_empty()
         });
-        let command = match expiring.filter_map(|request| request.sent_at_ms).min() {
-            Some(sent_at_ms) if self.store.level().may_store(StoredForm::Fences) => {
+        let mut command = match expiring.filter_map(|request| request.sent_at_ms).min() {
+            Some(sent_at_ms) => {
                 let put = Box::new(command);
                 Command::Timed { sent_at_ms, put }
             }
-            Some(_) | None => command,
+            None => command,
         };
+        held_level::make_storable(self.store.level(), &mut command);
         self.fences.submit(tenant, (&command).into())
     }
 

@@ -33,6 +33,7 @@
 //!   Followers that are not among the [`WaitingNodes`] get several commits in one request.
 //! - `remote`: using a store without a replica ([`Engine::open_remote_store`]).
 //! - `layout`: which nodes have replicas, vote and lead. `background` moves ranges there, and looks for damage.
+//! - `held_level`: the background work that waits while the cluster is held below level 5.
 //! - `runtime`: threads, random numbers, and long reads in small steps ([`Walks`]). With an [`Environment`], a simulation
 //!   makes every run repeatable from a seed.
 //!
@@ -126,6 +127,7 @@ mod figures;
 mod frozen;
 #[cfg(any(test, feature = "fuzzing"))]
 pub mod fuzzing;
+mod held_level;
 mod layout;
 mod log;
 mod machine;

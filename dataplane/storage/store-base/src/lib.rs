@@ -19,6 +19,7 @@ mod concurrent;
 mod due;
 mod encoding;
 mod erase;
+mod held_level;
 #[cfg(feature = "memory")]
 mod memory_rows;
 mod names;

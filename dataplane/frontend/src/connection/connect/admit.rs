@@ -8,13 +8,14 @@ use tessera_login::{Identity, LoggedIn};
 use tessera_mqtt::{ClientId, ReasonCode};
 use tessera_session::{ConnectRequest, Refusal, Violation};
 use tessera_tenancy::integration::owner_of;
-use tessera_tenancy::{LimitCode, PrincipalId, StoredForm, is_http_client};
+use tessera_tenancy::{LimitCode, PrincipalId, is_http_client};
 
 use super::Connecting;
 use crate::connection::session::completions::detail_of;
+use crate::held_level;
 use crate::state::FrontendState;
 use crate::tenant::Tenant;
-use crate::tenant::connection_limits::{for_integration, is_allowed, without_large_messages};
+use crate::tenant::connection_limits::{for_integration, is_allowed};
 
 /// An integration adds its own to those of a message: the note on a dead letter, or a count of hops.
 const EXTRA_USER_PROPERTIES: usize = 2;
@@ -58,10 +59,8 @@ impl Connecting {
         identity: &Identity,
         request: &ConnectRequest,
     ) -> Result<(), Refusal> {
-        let mut limits = tenant.connection_limits.current(&tenant.limits);
-        if !self.state.level.may_store(StoredForm::LargeMessages) {
-            limits = without_large_messages(limits);
-        }
+        let limits = tenant.connection_limits.current(&tenant.limits);
+        let mut limits = held_level::storable_limits(&self.state.level, limits);
         if identity.is_integration {
             limits = Arc::new(for_integration(&limits));
             self.link.decoder.limits_mut().user_properties_max += EXTRA_USER_PROPERTIES;
@@ -165,9 +164,8 @@ pub(super) fn check_connect(
         let text = "an integration needs MQTT 5";
         return Err(Refusal::new(ReasonCode::UnsupportedProtocolVersion, text));
     }
-    if owner.is_some() && !state.level.may_store(StoredForm::Integrations) {
-        let text = "integrations are not available until the cluster's upgrade is finished";
-        return Err(Refusal::new(ReasonCode::ServerUnavailable, text));
+    if owner.is_some() {
+        held_level::admit_integration(&state.level)?;
     }
     Ok(())
 }

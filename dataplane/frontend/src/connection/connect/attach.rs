@@ -9,10 +9,11 @@ use tessera_inbox::{AttachError, AttachRequest, Attached, SessionKind};
 use tessera_login::Identity;
 use tessera_mqtt::{ClientId, ReasonCode};
 use tessera_session::{ConnectRequest, Refusal};
-use tessera_tenancy::{LimitCode, StoredForm, TenantId};
+use tessera_tenancy::{LimitCode, TenantId};
 
 use super::Connecting;
 use super::admit::at_limit;
+use crate::held_level;
 use crate::outbox::Outbox;
 use crate::publish::route::Transient;
 use crate::state::FrontendState;
@@ -31,10 +32,7 @@ impl Connecting {
         outbox: &Arc<Outbox>,
         arrived_ms: u64,
     ) -> Result<Attached, Refusal> {
-        if tenant.id.is_spread() && !self.state.level.may_store(StoredForm::SpreadTenants) {
-            let text = "a spread tenant needs level 4 of the cluster";
-            return Err(Refusal::new(ReasonCode::ServerUnavailable, text));
-        }
+        held_level::admit_tenant(&self.state.level, tenant.id)?;
         let request = AttachRequest {
             tenant: tenant.id,
             log: self.attach_log(request, (tenant, identity), &client),

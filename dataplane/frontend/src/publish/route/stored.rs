@@ -15,7 +15,7 @@ use tessera_inbox::{
 };
 use tessera_mqtt::Qos;
 use tessera_retain::{PUTS_MAX, PutError, PutOutcome, PutRequest};
-use tessera_tenancy::{LimitCode, StoredForm};
+use tessera_tenancy::LimitCode;
 use tokio::sync::oneshot;
 
 use self::spending::{cost_of, spend};
@@ -24,6 +24,7 @@ use super::backlog::{count_for_ended_sessions, count_not_stored, drive, is_unawa
 use super::share::give_to_group;
 use crate::clock::waited;
 use crate::diagnostics::Affected;
+use crate::held_level;
 use crate::metrics::DropReason;
 use crate::outbox::bounds::{Full, STORED_BYTES_MIN, queue_bounds, retain_bounds};
 use crate::state::FrontendState;
@@ -171,7 +172,7 @@ impl Walk<'_> {
         self.fan_out.routed.stored_copies += self.fan_out.inboxes.len();
         let names = self
             .stamped_as
-            .filter(|_| self.state.level.may_store(StoredForm::Integrations));
+            .filter(|_| held_level::has_integrations(&self.state.level));
         let is_qos0 = publication.message.qos == Qos::AtMostOnce;
         InsertRequest {
             message: publication.message.clone(),
@@ -333,7 +334,7 @@ async fn evict(state: Arc<FrontendState>, tenant: Arc<Tenant>) {
 /// The store of retained messages keeps rows for each publishing session, for days. So a will must not count as a session of
 /// its own there, or each lost connection of a device would leave such rows.
 fn origin_for_retain(state: &FrontendState, origin: &PublishOrigin) -> PublishOrigin {
-    match WillNumber::of(origin).filter(|_| state.level.may_store(StoredForm::Wills)) {
+    match WillNumber::of(origin).filter(|_| held_level::retains_wills_by_client(&state.level)) {
         Some(will) => will.in_shared_session(origin.client.clone()),
         None => origin.clone(),
     }

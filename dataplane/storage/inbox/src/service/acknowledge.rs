@@ -8,15 +8,15 @@ use std::time::Duration;
 use futures_util::future::join_all;
 use parking_lot::Mutex;
 use tessera_shard::{Proposal, ProposeError};
-use tessera_tenancy::{StoredForm, TenantId};
+use tessera_tenancy::TenantId;
 use tokio::time::{Instant, sleep_until};
 
 use super::owner::done;
 use super::{Inbox, Inner};
 use crate::attached::SessionRef;
-use crate::bounds::ACKNOWLEDGED_SESSIONS_MAX;
 use crate::command::{Acknowledged, Command, Fence, IntegrationCommand};
 use crate::error::SessionError;
+use crate::held_level;
 use crate::progress::{AckCommit, AckTask, OwnerProgress};
 use crate::reply::Reply;
 use crate::settlement::Settlement;
@@ -183,7 +183,7 @@ impl Inbox {
         }
     }
 
-    /// Submits the acknowledgements of sessions that [share a command](Self::sessions_per_command).
+    /// Submits the acknowledgements of sessions that share a command.
     fn submit_acks(&self, tenant: TenantId, due: &[Due]) -> Proposal {
         let all = due.iter().map(|(session, below)| Acknowledged {
             fence: Fence::of(session),
@@ -195,18 +195,6 @@ impl Inbox {
             _ => Command::AcknowledgeAll(all),
         };
         self.submit(tenant, &command)
-    }
-
-    fn sessions_per_command(&self) -> usize {
-        match self
-            .inner
-            .store
-            .level()
-            .may_store(StoredForm::AcknowledgeAll)
-        {
-            true => ACKNOWLEDGED_SESSIONS_MAX,
-            false => 1,
-        }
     }
 }
 
@@ -223,7 +211,7 @@ async fn store_delayed(inbox: WeakInbox, tenant: TenantId) -> Option<()> {
         let due_at = inbox.upgrade()?.inner.delayed_acks.next_due(tenant)?;
         sleep_until(due_at).await;
         let due = inbox.upgrade()?.inner.delayed_acks.take(tenant);
-        let per_command = inbox.upgrade()?.sessions_per_command();
+        let per_command = held_level::acknowledged_sessions_max(inbox.upgrade()?.level());
         for some in due.chunks(SUBMITTED_MAX) {
             let commands = some
                 .chunks(per_command)

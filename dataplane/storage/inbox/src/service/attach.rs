@@ -6,7 +6,7 @@ use std::sync::atomic::Ordering;
 
 use tessera_shard::{Freshness, ReadError, Rows};
 use tessera_store_base::{OwnerEpoch, SessionIncarnation};
-use tessera_tenancy::{PrincipalId, StoredForm, is_http_client};
+use tessera_tenancy::{PrincipalId, is_http_client};
 use tokio::time::Instant;
 
 use super::Inbox;
@@ -18,6 +18,7 @@ use crate::client_lock::Contended;
 use crate::command::{Attach, Command, IntegrationCommand, LogCommand, NewWill};
 use crate::error::AttachError;
 use crate::event_log::{AttachLog, LoggedConnection, NewConnection};
+use crate::held_level;
 use crate::keys::integration_of;
 use crate::lookup::Lookup;
 use crate::owners::{Registered, SessionKey};
@@ -285,9 +286,7 @@ impl Inbox {
 
     fn attach_command<'a>(&self, attach: Attach<'a>, request: &AttachRequest) -> Command<'a> {
         // The front end lets only a managed credential use such an identifier.
-        if integration_of(attach.client).is_some()
-            && self.inner.store.level().may_store(StoredForm::Integrations)
-        {
+        if integration_of(attach.client).is_some() && held_level::has_integrations(self.level()) {
             return Command::Integration(IntegrationCommand::Attach(attach));
         }
         let logged = match &request.log {
@@ -304,8 +303,7 @@ impl Inbox {
     }
 
     fn counts_as_http(&self, request: &AttachRequest) -> bool {
-        is_http_client(request.client.as_bytes())
-            && self.inner.store.level().may_store(StoredForm::HttpSessions)
+        is_http_client(request.client.as_bytes()) && held_level::counts_http_apart(self.level())
     }
 
     /// Gets newer figures if a partition has used up its share of a limit, and the tenant seems to have room. Returns whether it has.

@@ -1,13 +1,12 @@
 //! Connections leave their sessions.
 
-use tessera_tenancy::StoredForm;
-
 use super::abandoned::Abandoned;
 use super::owner::done;
 use super::{Inbox, key_of};
 use crate::attached::SessionRef;
 use crate::command::{Command, Fence};
 use crate::error::SessionError;
+use crate::held_level;
 use crate::registration::Registration;
 use crate::reply::Reply;
 use crate::session::Ownership;
@@ -117,12 +116,9 @@ impl Inbox {
     /// Records that the will of a connection is to be published, but does not make it due. Call it if the detach has to wait for
     /// a flush: a failure of this node meanwhile would otherwise let the client's return cancel the will.
     pub async fn hold_will(&self, session: &SessionRef) -> Result<(), SessionError> {
-        let is_known = self.inner.store.level().may_store(StoredForm::Wills);
         // A node that is alone has nothing to flush.
-        let Some(number) = session
-            .will
-            .filter(|_| is_known && self.inner.nodes.is_some())
-        else {
+        let is_held = self.inner.nodes.is_some() && held_level::holds_wills(self.level());
+        let Some(number) = session.will.filter(|_| is_held) else {
             return Ok(());
         };
         let command = Command::HoldWill {

@@ -10,17 +10,16 @@ use tessera_mqtt::{Message, Qos};
 use tessera_shard::{ProposeError, Submission};
 use tessera_store_base::payloads::Upload;
 use tessera_store_base::{Writer, by_partition, try_each_finished};
-use tessera_tenancy::{StoredForm, TenantId};
+use tessera_tenancy::TenantId;
 
 use super::Inbox;
 use crate::batch::{Delivery, Share};
 use crate::body::{Age, FIELDS_LEN, encode_large_body, encode_stamped_body, write_body};
-use crate::bounds::{
-    DROPPING_TARGETS_MAX, PACKET_IDS_MAX, SENT_UNKNOWN, SENT_WITHIN_SPAN, TARGETS_MAX,
-};
+use crate::bounds::{DROPPING_TARGETS_MAX, PACKET_IDS_MAX, SENT_WITHIN_SPAN, TARGETS_MAX};
 use crate::command::{Command, Insert, InsertTarget, NO_MEMBER, Origin};
 use crate::error::InsertError;
 use crate::event_log::PUBLISHER_INCARNATION;
+use crate::held_level;
 use crate::keys::shared_queue_name;
 use crate::queue::{
     InsertOutcome, InsertRequest, OverflowPolicy, SHARED_TARGETS_MAX, SUBSCRIPTION_IDS_MAX,
@@ -92,8 +91,7 @@ impl Inbox {
 
     /// Whether a message can go to its queues with [the command of others](Self::submit_inserts).
     pub fn can_share_a_command(&self, request: &InsertRequest) -> bool {
-        let level = self.inner.store.level();
-        (request.origin.is_none() || level.may_store(StoredForm::Qos2))
+        (request.origin.is_none() || held_level::origins_share_commands(self.level()))
             && !request.message.is_large()
             && request.targets.len() <= SHARED_TARGETS_MAX
             && check(&request.targets).is_ok()
@@ -132,12 +130,13 @@ impl Inbox {
             let insert = |of_one_request: &[usize]| {
                 let (of, _) = targets[of_one_request[0]];
                 let target = |at: &usize| self.target(partition, &requests[of], targets[*at].1);
-                Insert {
+                let insert = Insert {
                     body: bodies.get(of),
                     bounds: requests[of].bounds,
                     origin: origin_of(&requests[of], None, true),
                     targets: of_one_request.iter().map(target).collect(),
-                }
+                };
+                held_level::storable(self.level(), insert)
             };
             let mut inserts = Vec::with_capacity(requests.len().min(positions.len()));
             inserts.extend(
@@ -155,11 +154,10 @@ impl Inbox {
 
     /// Whether the payload is stored apart from the commands of its message.
     fn needs_upload(&self, message: &Message, commands: usize) -> bool {
-        let level = self.inner.store.level();
         message.is_large()
             || (commands > 1
                 && message.payload.len() >= STORED_ONCE_BYTES_MIN
-                && level.may_store(StoredForm::LargeMessages))
+                && held_level::stores_payloads_apart(self.level()))
     }
 
     fn encode_part(
@@ -182,17 +180,8 @@ impl Inbox {
             origin,
             targets,
         };
+        let insert = held_level::storable(self.level(), insert);
         Submission::from(&self.bounded(tenant, Command::Insert(insert)))
-    }
-
-    /// The `sent_below` of a target whose connection this node does not have.
-    fn sent_by_other_nodes(&self) -> u64 {
-        let level = self.inner.store.level();
-        match &self.inner.nodes {
-            None => 0,
-            Some(_) if level.may_store(StoredForm::Qos2) => SENT_WITHIN_SPAN,
-            Some(_) => SENT_UNKNOWN,
-        }
     }
 
     fn target<'a>(
@@ -226,7 +215,7 @@ impl Inbox {
             .origin
             .as_ref()
             .and_then(WillNumber::of)
-            .filter(|_| share.is_none() && self.inner.store.level().may_store(StoredForm::Fences));
+            .filter(|_| share.is_none());
         InsertTarget {
             client,
             incarnation: if no_member_has_room {
@@ -241,7 +230,11 @@ impl Inbox {
                 share,
                 will,
             },
-            sent_below: sent_below.unwrap_or_else(|| self.sent_by_other_nodes()),
+            sent_below: sent_below.unwrap_or_else(|| match self.inner.nodes {
+                None => 0,
+                // Another node may have the connection.
+                Some(_) => SENT_WITHIN_SPAN,
+            }),
         }
     }
 }

@@ -4,11 +4,12 @@
 //! session, it also compares the stored [clock](crate::expiry_clock) with its configuration.
 
 use tessera_shard::{RowError, Rows};
-use tessera_tenancy::{StoredForm, TenantId};
+use tessera_tenancy::TenantId;
 
 use super::Inbox;
 use crate::command::Command;
 use crate::error::SessionError;
+use crate::held_level;
 use crate::query::expiry_clock;
 
 /// How often the leader checks whether a lock-out still lasts, for the case that it was not told of its end. Sessions then only
@@ -82,7 +83,7 @@ impl Inbox {
     }
 
     fn can_pause_expiry(&self) -> bool {
-        self.inner.store.level().may_store(StoredForm::PausedExpiry)
+        held_level::pauses_expiry(self.level())
     }
 }
 

@@ -3,13 +3,13 @@
 use bytes::Bytes;
 use tessera_shard::{ReadError, RowError, Rows};
 use tessera_store_base::payloads::PayloadRef;
-use tessera_tenancy::{StoredForm, TenantId};
+use tessera_tenancy::TenantId;
 
 use super::Inbox;
 use crate::attached::SessionRef;
-use crate::bounds::QOS2_STEPS_MAX;
 use crate::command::{Command, Fence};
 use crate::error::SessionError;
+use crate::held_level;
 use crate::lookup::Lookup;
 use crate::query::{self, FetchBounds};
 use crate::queue::Fetched;
@@ -171,10 +171,7 @@ impl Inbox {
 
     /// How many steps of a session's QoS 2 handshakes one call may have.
     pub fn qos2_steps_max(&self) -> usize {
-        match self.inner.store.level().may_store(StoredForm::Qos2) {
-            true => QOS2_STEPS_MAX,
-            false => 1,
-        }
+        held_level::qos2_steps_max(self.level())
     }
 
     /// Applies the steps with one command, so either all of them or none. Returns the reply to each.

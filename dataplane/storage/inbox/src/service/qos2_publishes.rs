@@ -3,7 +3,6 @@
 use tessera_mqtt::{ClientId, Message, PacketId};
 use tessera_shard::ReadError;
 use tessera_store_base::PublishOrigin;
-use tessera_tenancy::StoredForm;
 
 use super::Inbox;
 use super::owner::{done, refusal};
@@ -11,6 +10,7 @@ use crate::attached::SessionRef;
 use crate::bounds::PACKET_IDS_MAX;
 use crate::command::{Command, Qos2Packet};
 use crate::error::SessionError;
+use crate::held_level;
 use crate::query;
 use crate::reply::Reply;
 use crate::rows::ReceivedRow;
@@ -60,7 +60,7 @@ impl Inbox {
         id: PacketId,
         message: &Message,
     ) -> Result<PublishOrigin, SessionError> {
-        if !self.keeps_refused_publishes() {
+        if !held_level::keeps_refused_publishes(self.level()) {
             return self.qos2_publishing(session, id).await;
         }
         let command = Command::PublishingAgain(self.qos2_packet(session, id, message)?);
@@ -116,7 +116,7 @@ impl Inbox {
         id: PacketId,
         message: &Message,
     ) -> Result<(), SessionError> {
-        if !self.keeps_refused_publishes() {
+        if !held_level::keeps_refused_publishes(self.level()) {
             return self.qos2_released(session, &[id]).await;
         }
         let command = Command::PublishRefused(self.qos2_packet(session, id, message)?);
@@ -142,10 +142,6 @@ impl Inbox {
         };
         let replies = self.qos2_steps(session, ids.iter().map(step).collect());
         replies.await?.iter().try_for_each(done)
-    }
-
-    fn keeps_refused_publishes(&self) -> bool {
-        self.inner.store.level().may_store(StoredForm::Qos2)
     }
 
     fn qos2_packet<'a>(

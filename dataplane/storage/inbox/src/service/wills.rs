@@ -1,13 +1,14 @@
 //! Wills that are due. The front end publishes them.
 
 use tessera_shard::{ReadError, Rows};
-use tessera_tenancy::{StoredForm, TenantId};
+use tessera_tenancy::TenantId;
 
 use super::Inbox;
 use super::owner::done;
 use crate::attached::SessionRef;
 use crate::command::Command;
 use crate::error::SessionError;
+use crate::held_level;
 use crate::lookup::Lookup;
 use crate::reply::Reply;
 use crate::scan::{due_wills, earlier_wills, first_will_due};
@@ -87,7 +88,7 @@ impl Inbox {
     /// A CONNECT that came in time may still be on its way to the shard. If it cancelled a will that some receivers have
     /// already, the new connection would not wait for the others.
     pub async fn claim_will(&self, will: &DueWill) -> Result<bool, SessionError> {
-        if !will.is_cancellable || !self.inner.store.level().may_store(StoredForm::Wills) {
+        if !will.is_cancellable || !held_level::holds_wills(self.level()) {
             return Ok(true);
         }
         let (client, number) = (will.client.as_bytes(), will.number.0);

@@ -13,12 +13,13 @@ use std::sync::{Arc, Weak};
 use std::time::Duration;
 
 use futures_util::future::join_all;
-use tessera_tenancy::{NodeId, StoredForm};
+use tessera_tenancy::NodeId;
 use tokio::sync::watch;
 use tokio::time::{Instant, sleep, timeout};
 
 use self::plan::{Planner, Weight, WeightedNode};
 use crate::figures::work::WORK_PER_COMMAND;
+use crate::held_level;
 use crate::layout::{Layout, NodePlacement, Reassignments};
 use crate::network::link::NodeLink;
 use crate::options::Rebalancing;
@@ -106,7 +107,7 @@ impl Rebalancer {
     async fn prepare(&self) -> Option<()> {
         let engine = self.engine.upgrade()?;
         let level = &engine.setup.options.level;
-        if !level.may_store(StoredForm::Placement) || engine.stores.lock().is_stopping {
+        if !held_level::rebalances(level) || engine.stores.lock().is_stopping {
             return None;
         }
         let replicas = engine.replicas();

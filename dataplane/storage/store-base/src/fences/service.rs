@@ -12,10 +12,11 @@ use parking_lot::Mutex;
 use tessera_shard::{
     DiskUse, KnownLevel, Proposal, ProposeError, StateMachine, Store, StoreKind, Submission,
 };
-use tessera_tenancy::{StoredForm, TenantId};
+use tessera_tenancy::TenantId;
 
 use super::apply::{Fence, SessionStamp, is_fenced};
 use crate::erase::tenant_span;
+use crate::held_level;
 
 /// Fences that a node without a replica remembers. If it has forgotten one, it stores it again.
 const REMEMBERED_MAX: usize = 256;
@@ -53,7 +54,7 @@ impl Fences {
 
     /// Whether all nodes of the cluster can read stamps and fences.
     pub fn is_enabled(&self) -> bool {
-        self.0.level.may_store(StoredForm::Fences)
+        held_level::has_fences(&self.0.level)
     }
 
     /// Submits a command that must not take effect once this node's present session is fenced. It keeps its order with

@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 use std::sync::{Arc, Weak};
 use std::time::Duration;
 
-use tessera_tenancy::{NodeId, SPREAD_IDS_START, StoredForm};
+use tessera_tenancy::{NodeId, SPREAD_IDS_START};
 use tokio::sync::watch;
 use tokio::task::JoinHandle;
 use tokio::time::Instant;
@@ -14,6 +14,7 @@ use super::{Layout, PlacementState, Step, next_step, spread_split};
 use crate::commands::dedupe::ForgetNode;
 use crate::commands::submission::{DiskUse, Submission};
 use crate::error::ChangeError;
+use crate::held_level;
 use crate::machine::Scope;
 use crate::machine::notices::Audience;
 use crate::range::{ShardId, StoreKind};
@@ -42,12 +43,10 @@ pub(crate) async fn keep_placed(engine: Weak<OpenEngine>, layouts: watch::Receiv
         let replicas = engine.replicas();
         let level = &engine.setup.options.level;
         let has_spread_tenants =
-            engine.setup.spread.exist() && level.may_store(StoredForm::SpreadTenants);
+            engine.setup.spread.exist() && held_level::places_partitions(level);
         let notice_bytes_max = engine.setup.options.notice_bytes_max;
         keep_notices(&replicas, (&layout, has_spread_tenants), notice_bytes_max);
-        let missing = level
-            .may_store(StoredForm::EphemeralNodes)
-            .then_some(&mut missing);
+        let missing = held_level::forgets_nodes(level).then_some(&mut missing);
         begin_steps(
             &replicas,
             (&layout, has_spread_tenants),

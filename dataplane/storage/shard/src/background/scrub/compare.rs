@@ -7,10 +7,11 @@ use std::time::Duration;
 
 use bytes::Bytes;
 use futures_util::future::join_all;
-use tessera_tenancy::{NodeId, StoredForm};
+use tessera_tenancy::NodeId;
 
 use super::part;
 use crate::commands::submission::{DiskUse, Submission};
+use crate::held_level;
 use crate::machine::Scope;
 use crate::replica::Replica;
 use crate::state::PIN_COMMAND;
@@ -25,9 +26,7 @@ impl Replica {
     pub(super) async fn compare_part(&self, from: RowCursor) -> Option<RowCursor> {
         let members = self.members();
         let nodes = [&members.voters[..], &members.learners].concat();
-        if !self.raft.is_leader()
-            || nodes.len() < 2
-            || !self.level.may_store(StoredForm::ComparedReplicas)
+        if !self.raft.is_leader() || nodes.len() < 2 || !held_level::compares_replicas(&self.level)
         {
             return None;
         }
