@@ -4,7 +4,7 @@ use std::sync::Arc;
 
 use parking_lot::Mutex;
 use tessera_limits::TenantLimits;
-use tessera_mqtt::{DecodeLimits, ProtocolVersion, Qos};
+use tessera_mqtt::{ProtocolVersion, Qos};
 use tessera_session::{RefusalCounter, ServerLimits};
 use tessera_tenancy::integration::EXTRA_PACKET_BYTES;
 use tessera_tenancy::{
@@ -107,6 +107,8 @@ fn server_limits(values: &LimitValues, settings: &TenantSettings) -> ServerLimit
 
 #[cfg(test)]
 mod tests {
+    use tessera_mqtt::DecodeLimits;
+
     use super::*;
 
     #[test]
