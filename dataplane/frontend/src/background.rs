@@ -71,12 +71,12 @@ impl Background {
 
     /// Runs one step. `true`: there is more to do.
     async fn expire_sessions(&self) -> bool {
-        match self.inbox.expire(self.environment.now_ms()).await {
+        match self.inbox.upkeep().expire(self.environment.now_ms()).await {
             Ok(expired) => {
                 let devices = expired.clients.iter();
                 for (tenant, client) in devices.filter(|(_, id)| !is_http_client(id.as_bytes())) {
                     // An open log has the event from the command which ended the session.
-                    if self.inbox.has_open_log(*tenant) {
+                    if self.inbox.event_log().is_open(*tenant) {
                         continue;
                     }
                     let event = session_ended(client.as_bytes(), SessionEnd::Expired);

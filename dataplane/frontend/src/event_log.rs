@@ -87,7 +87,8 @@ impl FrontendState {
             type_name: event.type_name().into(),
             data: event.data(),
         };
-        Ok(self.inbox.log_note(tenant, bounds, note).await?)
+        let logs = self.inbox.event_log();
+        Ok(logs.add_note(tenant, bounds, note).await?)
     }
 
     /// The tenant's setting `event_log` was switched off.
@@ -95,7 +96,7 @@ impl FrontendState {
         if held_level::has_event_log(&self.level) && self.inbox.leads_tenant(tenant) {
             // Submitted here, so that it comes before the connections of a log that is switched on again. If it is lost,
             // the log is closed when nobody has used it for a while.
-            drop(self.inbox.close_log(tenant));
+            drop(self.inbox.event_log().close(tenant));
         }
     }
 

@@ -285,7 +285,7 @@ fn assemble(services: Services, environment: Environment) -> FrontendState {
             .unwrap_or_default()
     });
     // The devices of a tenant that the configuration lacks or cannot read are refused too, and its data stays.
-    inbox.pause_expiry_while(move |tenant| {
+    inbox.lock_outs().pause_expiry_while(move |tenant| {
         peek(tenant).map(|limits| limits.status()) != Some(TenantStanding::Active)
     });
     let clock = Clock::start();
@@ -385,7 +385,7 @@ impl Listener for ConfigListener {
                 state.interruptions.end(tenant, state.environment.now_ms());
                 limits.remove(tenant);
                 if matches!(change, ConfigChange::TenantUnknown { .. }) {
-                    state.inbox.note_lock_out_changed(tenant);
+                    state.inbox.lock_outs().note_changed(tenant);
                 }
                 counts.forget(tenant);
                 connections.end_tenant(tenant, EndReason::TenantClosed);
@@ -400,7 +400,7 @@ impl Listener for ConfigListener {
             ConfigChange::CredentialRemoved { tenant, id } => {
                 connections.end_credential(tenant, id);
                 for partition in tenant.partitions() {
-                    state.inbox.recheck_integrations(partition, 0);
+                    state.inbox.integrations().recheck(partition, 0);
                 }
                 if state
                     .config
@@ -413,7 +413,7 @@ impl Listener for ConfigListener {
             ConfigChange::ObjectsChanged { tenant } => {
                 state.end_banned(tenant);
                 if state.is_log_configured(tenant) {
-                    state.inbox.note_log_due(tenant, 0);
+                    state.inbox.event_log().note_due(tenant, 0);
                 }
                 connections.objects_changed(tenant);
             }
@@ -445,7 +445,7 @@ fn set_tenant(
         state.inbox.expect_spread_tenants();
     }
     if settings.event_log == EventLog::On {
-        state.inbox.note_log_due(tenant, 0);
+        state.inbox.event_log().note_due(tenant, 0);
     } else if before.is_some_and(|before| before.event_log == EventLog::On) {
         state.close_log(tenant);
     }
@@ -454,7 +454,7 @@ fn set_tenant(
         state.connections.objects_changed(tenant);
     }
     if former.map_or(TenantStatus::Active, |former| former.status) != record.status {
-        state.inbox.note_lock_out_changed(tenant);
+        state.inbox.lock_outs().note_changed(tenant);
         will::note_status_changed(state, tenant);
     }
     if record.status == TenantStatus::Suspended {

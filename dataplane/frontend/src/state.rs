@@ -214,7 +214,7 @@ impl FrontendState {
         let Receiver::Persistent { incarnation, .. } = receiver else {
             return false;
         };
-        let removed = self.inbox.is_being_removed(tenant, *incarnation);
+        let removed = self.inbox.ended().is_being_removed(tenant, *incarnation);
         removed.unwrap_or(true)
     }
 }

@@ -203,8 +203,8 @@ impl Backups {
         if inbox.has(tenant) {
             inbox.refresh_figures(tenant).await;
             is_busy |= inbox.figures(tenant)?.connections > 0
-                || inbox.has_due_wills(tenant, parts.time.now_ms())
-                || !inbox.ended_sessions(tenant).await?.is_empty();
+                || inbox.wills().has_due(tenant, parts.time.now_ms())
+                || !inbox.ended().sessions(tenant).await?.is_empty();
         }
         match is_busy {
             true => Err(BackupError::NotQuiescent),

@@ -203,6 +203,7 @@ impl UnusedData {
         let sessions = self
             .stores
             .inbox
+            .clients()
             .incarnations(tenant, clients.collect())
             .await?;
         let unused = page.routes.into_iter().zip(sessions);

@@ -44,7 +44,7 @@ impl Background {
             tokio::select! {
                 biased;
                 () = shutdown.cancelled() => return,
-                () = self.inbox.session_ended() => {}
+                () = self.inbox.ended().until_any() => {}
                 () = tokio::time::sleep(WAIT_MAX) => {}
             }
         }
@@ -54,10 +54,7 @@ impl Background {
     async fn remove_all_left(&self, shutdown: &CancellationToken) {
         let (mut tenants, mut last) = (BTreeSet::new(), None);
         while !shutdown.is_cancelled() {
-            tenants.extend(
-                self.inbox
-                    .take_tenants_with_ended(self.environment.now_ms()),
-            );
+            tenants.extend(self.inbox.ended().take_tenants(self.environment.now_ms()));
             let turn = next_turn(&tenants, last);
             if turn.is_empty() {
                 return;
@@ -79,14 +76,14 @@ impl Background {
             Err(error) => {
                 tracing::warn!(%tenant, %error, "routes and rows of ended sessions are removed later");
                 let later_ms = self.environment.now_ms().saturating_add(RETRY_PAUSE_MS);
-                self.inbox.recheck_ended(tenant, later_ms);
+                self.inbox.ended().recheck(tenant, later_ms);
                 false
             }
         }
     }
 
     async fn try_remove_some(&self, tenant: TenantId) -> Result<bool, RemoveError> {
-        let left = self.inbox.ended_sessions(tenant).await?;
+        let left = self.inbox.ended().sessions(tenant).await?;
         if left.is_empty() {
             return Ok(false);
         }
@@ -94,7 +91,7 @@ impl Background {
         for removed in join_all(removed).await {
             removed?;
         }
-        self.inbox.remove_ended(&left).await?;
+        self.inbox.ended().remove(&left).await?;
         Ok(true)
     }
 

@@ -49,12 +49,12 @@ pub(crate) async fn run(state: Arc<FrontendState>) {
 async fn remove_in_turns(state: &FrontendState) {
     let mut logged = BTreeSet::new();
     loop {
-        for partition in state.inbox.until_integrations_due().await {
+        for partition in state.inbox.integrations().until_due().await {
             let outcome = timeout(TURN_MAX, remove_deleted(state, partition, &mut logged)).await;
             if !matches!(outcome, Ok(Ok(true))) {
                 tracing::debug!(tenant = %partition, ?outcome, "deleted integrations are removed later");
                 let later_ms = state.environment.now_ms().saturating_add(RETRY_PAUSE_MS);
-                state.inbox.recheck_integrations(partition, later_ms);
+                state.inbox.integrations().recheck(partition, later_ms);
             }
         }
     }
@@ -67,7 +67,9 @@ async fn remove_deleted(
     logged: &mut BTreeSet<ObjectId>,
 ) -> Result<bool, StepError> {
     let (tenant, mut after, mut is_done) = (partition.whole(), None, true);
-    while let Some((integration, principal)) = state.inbox.next_integration(partition, after)? {
+    while let Some((integration, principal)) =
+        state.inbox.integrations().next_after(partition, after)?
+    {
         let is_settled =
             principal.is_some_and(|principal| match standing_here(state, tenant, principal) {
                 Standing::Deleted => false,
@@ -79,7 +81,8 @@ async fn remove_deleted(
                 Standing::Deleted => {
                     is_done &= state
                         .inbox
-                        .remove_integration(partition, integration)
+                        .integrations()
+                        .remove(partition, integration)
                         .await?;
                 }
                 Standing::Unknown => log_once(logged, tenant, integration),
@@ -99,11 +102,8 @@ pub(crate) async fn standing(
     tenant: TenantId,
     integration: ObjectId,
 ) -> Result<Standing, StepError> {
-    let principals = state
-        .inbox
-        .integration(tenant, integration)
-        .await?
-        .principals;
+    let integrations = state.inbox.integrations();
+    let principals = integrations.get(tenant, integration).await?.principals;
     state.check_config(tenant).await?;
     let each = principals.iter();
     let safest = each.map(|principal| standing_here(state, tenant, *principal));

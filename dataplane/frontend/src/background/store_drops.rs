@@ -47,7 +47,8 @@ fn take_storable(state: &FrontendState) -> impl Iterator<Item = (DropsKey, u64)>
 
 /// A command with an unknown outcome is repeated: a count that is too high does less harm than a loss that nobody sees.
 async fn store(state: Arc<FrontendState>, key @ (partition, integration): DropsKey, count: u64) {
-    let stored = state.inbox.count_dropped(partition, integration, count);
+    let integrations = state.inbox.integrations();
+    let stored = integrations.count_dropped(partition, integration, count);
     if let Err(error) = stored.await
         && state.config.tenant(partition.whole()).is_some()
     {

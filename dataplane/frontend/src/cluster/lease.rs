@@ -72,7 +72,7 @@ async fn follow_losses(state: Arc<FrontendState>) {
         let present = state.dist.sessions_generation();
         if std::mem::replace(&mut generation, present) != present {
             // A node may have crashed: the sessions of its clients must be set offline.
-            state.inbox.request_full_scan();
+            state.inbox.upkeep().request_full_scan();
         }
     }
 }

@@ -121,7 +121,7 @@ impl<'a> Reporter<'a> {
     /// A node without a replica knows only whether this connection was logged.
     fn has_open_log(self) -> bool {
         let inbox = &self.session.inbox;
-        let known = self.state.inbox.has_open_log_for(&inbox.session);
+        let known = self.state.inbox.event_log().is_open_for(&inbox.session);
         known.unwrap_or_else(|| inbox.logged.is_some())
     }
 

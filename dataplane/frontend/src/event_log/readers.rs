@@ -54,7 +54,7 @@ pub(crate) async fn run(state: Arc<FrontendState>) {
     loop {
         let now_ms = state.environment.now_ms();
         if due.is_empty() {
-            due.extend(state.inbox.take_due_logs(now_ms));
+            due.extend(state.inbox.event_log().take_due(now_ms));
         }
         for tenant in due.drain(..due.len().min(TENANTS_PER_ROUND)) {
             for job in jobs_of(&state, tenant, now_ms) {
@@ -63,7 +63,8 @@ pub(crate) async fn run(state: Arc<FrontendState>) {
                 }
             }
         }
-        let wait = state.inbox.next_log_due().map_or(WAIT_MAX, |due_ms| {
+        let logs = state.inbox.event_log();
+        let wait = logs.next_due().map_or(WAIT_MAX, |due_ms| {
             Duration::from_millis(due_ms.saturating_sub(now_ms)).min(WAIT_MAX)
         });
         tokio::select! {
@@ -71,10 +72,10 @@ pub(crate) async fn run(state: Arc<FrontendState>) {
             () = state.shutdown.cancelled() => return,
             Some((tenant, job)) = running.next() => {
                 started.remove(&(tenant, job));
-                state.inbox.note_log_due(tenant, 0);
+                state.inbox.event_log().note_due(tenant, 0);
             }
             () = tokio::task::yield_now(), if !due.is_empty() || wait.is_zero() => {}
-            () = state.inbox.next_log_due_changed() => {}
+            () = state.inbox.event_log().next_due_changed() => {}
             () = sleep(wait) => {}
         }
     }
@@ -83,10 +84,10 @@ pub(crate) async fn run(state: Arc<FrontendState>) {
 /// The jobs that this node has for the tenant now. It notes when to look again.
 fn jobs_of(state: &FrontendState, tenant: TenantId, now_ms: u64) -> Vec<Job> {
     let look_again = |due_ms| {
-        state.inbox.note_log_due(tenant, due_ms);
+        state.inbox.event_log().note_due(tenant, due_ms);
         Vec::new()
     };
-    let log = match state.inbox.log_state(tenant) {
+    let log = match state.inbox.event_log().state(tenant) {
         Ok(Some(log)) => log,
         Err(_) if state.inbox.has(tenant) => return look_again(now_ms + NOT_LEADER_PAUSE_MS),
         Ok(None) | Err(_) => return Vec::new(),
@@ -106,7 +107,7 @@ fn jobs_of(state: &FrontendState, tenant: TenantId, now_ms: u64) -> Vec<Job> {
     }
     match work.turn_due_ms() {
         Some(due_ms) if due_ms <= now_ms => jobs.push(Job::Turn),
-        Some(due_ms) => state.inbox.note_log_due(tenant, due_ms),
+        Some(due_ms) => state.inbox.event_log().note_due(tenant, due_ms),
         None => {}
     }
     // A follower keeps watching while there is work: it may become the leader.
@@ -139,7 +140,7 @@ fn work_of(state: &FrontendState, tenant: TenantId, log: LogState) -> Option<Wor
 
 /// The same with all that was committed, if this node still leads. So it does not repeat what a former leader has done.
 async fn current_work(state: &FrontendState, tenant: TenantId) -> Result<Option<Work>, LogError> {
-    let log = state.inbox.current_log_state(tenant).await?;
+    let log = state.inbox.event_log().current_state(tenant).await?;
     let log = log.filter(|_| state.inbox.leads_tenant(tenant));
     Ok(log.and_then(|log| work_of(state, tenant, log)))
 }
@@ -172,11 +173,11 @@ async fn turn(state: &Arc<FrontendState>, tenant: TenantId) -> Result<(), LogErr
     let (inbox, now_ms) = (&state.inbox, state.environment.now_ms());
     let is_due = |due_ms: Option<u64>| due_ms.is_some_and(|due_ms| due_ms <= now_ms);
     if is_due(work.close_due_ms()) {
-        return Ok(inbox.close_log(tenant).await?);
+        return Ok(inbox.event_log().close(tenant).await?);
     }
     if is_due(work.trim_due_ms()) {
         let bounds = work.bounds.unwrap_or(work.log.bounds);
-        inbox.trim_log(tenant, bounds).await?;
+        inbox.event_log().trim(tenant, bounds).await?;
     }
     if !work.is_read() {
         return Ok(());
@@ -197,7 +198,7 @@ async fn turn(state: &Arc<FrontendState>, tenant: TenantId) -> Result<(), LogErr
     }
     let published = event_topics::publish(state, tenant, events).await;
     published.map_err(|error| LogError::Unavailable(error.to_string()))?;
-    Ok(inbox.note_published(tenant, next).await?)
+    Ok(inbox.event_log().note_published(tenant, next).await?)
 }
 
 /// Moves events from the log of a partition to that of its tenant.
@@ -210,10 +211,8 @@ async fn forward(
     let bounds = limits
         .and_then(|limits| configured_bounds(&limits))
         .ok_or(LogError::Off)?;
-    Ok(state
-        .inbox
-        .forward_events(partition, published, bounds)
-        .await?)
+    let logs = state.inbox.event_log();
+    Ok(logs.forward(partition, published, bounds).await?)
 }
 
 /// Offers a reader its next batch until it takes all or a part of it, and moves its cursor.
@@ -263,7 +262,7 @@ async fn pause_reader(
     let (before, until) = (object(), Instant::now() + pause);
     loop {
         sleep_until(until.min(Instant::now() + WAIT_MAX)).await;
-        let log = state.inbox.log_state(tenant).ok().flatten();
+        let log = state.inbox.event_log().state(tenant).ok().flatten();
         let work = log.and_then(|log| work_of(state, tenant, log));
         if work.and_then(|work| cursor_in(&work, reader)) != Some(cursor)
             || !state.inbox.leads_tenant(tenant)
@@ -288,7 +287,8 @@ fn next_batch(
     tenant: TenantId,
     after: EventCursor,
 ) -> Result<(Vec<LogEvent>, EventCursor), LogError> {
-    let found = state.inbox.next_events(tenant, after, BATCH_EVENTS_MAX)?;
+    let logs = state.inbox.event_log();
+    let found = logs.next_events(tenant, after, BATCH_EVENTS_MAX)?;
     let renderer = Renderer::new(tenant, &state.environment);
     let dropped = found.gone.map(|gone| renderer.dropped(gone));
     let events = found
@@ -306,7 +306,8 @@ async fn move_cursor(
 ) -> Result<(), LogError> {
     match state
         .inbox
-        .set_log_cursor(tenant, reader, Some(from), to)
+        .event_log()
+        .set_cursor(tenant, reader, Some(from), to)
         .await
     {
         // Stale: somebody has set the cursor meanwhile, and that counts.

@@ -127,7 +127,8 @@ impl Stores {
     }
 
     fn new(engine: &Engine, dist: Dist, inbox: Inbox, retain: Retain) -> Self {
-        inbox.find_members_in(MembersInRoutes(dist.clone()));
+        let upkeep = inbox.upkeep();
+        upkeep.find_members_in(MembersInRoutes(dist.clone()));
         let transport = engine.transport().cloned();
         if transport.is_some() {
             for fences in [dist.fences(), inbox.fences(), retain.fences()] {

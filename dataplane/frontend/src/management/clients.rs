@@ -39,11 +39,11 @@ impl Frontend {
         let inbox = &self.state.inbox;
         let connected = self.connected_after(tenant, after.clone().map(ListedClient::from), max);
         let stored = if self.state.lists_stored_data(tenant) {
-            inbox.clients(tenant, after.as_ref(), max).await?
+            inbox.clients().page(tenant, after.as_ref(), max).await?
         } else {
             // Other nodes list all other sessions.
             let own = connected.iter().map(|outbox| outbox.client().clone());
-            inbox.query_clients(tenant, &Vec::from_iter(own)).await?
+            inbox.clients().query(tenant, &Vec::from_iter(own)).await?
         };
         let mut known: BTreeMap<ListedClient, KnownClient> = BTreeMap::new();
         for stored in stored {
@@ -79,12 +79,8 @@ impl Frontend {
         if outbox.is_none() && !self.state.lists_stored_data(tenant) {
             return Ok(ClientPage::default());
         }
-        let stored = self
-            .state
-            .inbox
-            .query_clients(tenant, &[client])
-            .await?
-            .pop();
+        let clients = self.state.inbox.clients();
+        let stored = clients.query(tenant, &[client]).await?.pop();
         let connected = outbox.map(|outbox| connected_state(&outbox));
         if stored.is_none() && connected.is_none() {
             return Ok(ClientPage::default());

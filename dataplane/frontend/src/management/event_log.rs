@@ -94,7 +94,8 @@ impl Frontend {
             limit: query.limit.min(PAGE_MAX),
         };
         let pick = move |event: LoggedEvent| query.pick(renderer, event);
-        let found = self.state.inbox.logged_events(tenant, search, pick).await?;
+        let logs = self.state.inbox.event_log();
+        let found = logs.search(tenant, search, pick).await?;
         Ok(EventPage {
             dropped: found.gone.map(|gone| renderer.dropped(gone)),
             events: found.events,
@@ -113,7 +114,8 @@ impl Frontend {
     ) -> Result<EventCursor, LogError> {
         self.state.require_log(tenant)?;
         let at_ms = date_ms.saturating_sub_signed(self.state.environment.date_ahead_ms());
-        let cursor = self.state.inbox.log_cursor_at(tenant, at_ms).await?;
+        let logs = self.state.inbox.event_log();
+        let cursor = logs.cursor_at(tenant, at_ms).await?;
         cursor.ok_or(LogError::Gone)
     }
 
@@ -127,11 +129,8 @@ impl Frontend {
         if client_id.len() > CLIENT_ID_LEN_MAX {
             return Ok(None);
         }
-        let seen = self
-            .state
-            .inbox
-            .last_seen(tenant, client_id.as_bytes())
-            .await?;
+        let logs = self.state.inbox.event_log();
+        let seen = logs.last_seen(tenant, client_id.as_bytes()).await?;
         Ok(seen.map(|seen| renderer.last_seen(client_id.to_owned(), seen)))
     }
 
@@ -151,6 +150,7 @@ impl Frontend {
         }
         let (inbox, after) = (&self.state.inbox, after.map(str::to_owned));
         let page = inbox
+            .event_log()
             .last_seen_page(tenant, after, online, limit.clamp(1, PAGE_MAX))
             .await?;
         let clients = page.clients.into_iter();
@@ -203,7 +203,8 @@ impl Frontend {
         match self
             .state
             .inbox
-            .set_log_cursor(tenant, reader, None, to)
+            .event_log()
+            .set_cursor(tenant, reader, None, to)
             .await
         {
             Ok(()) => Ok(ReaderStatus::of(&log, to)),
@@ -215,7 +216,7 @@ impl Frontend {
     /// `None`: the log is on, but has had no event yet.
     async fn open_log(&self, tenant: TenantId) -> Result<Option<LogState>, LogError> {
         self.state.require_log(tenant)?;
-        let log = self.state.inbox.current_log_state(tenant).await?;
+        let log = self.state.inbox.event_log().current_state(tenant).await?;
         Ok(log.filter(|log| log.is_open))
     }
 

@@ -60,7 +60,8 @@ impl Frontend {
         if self
             .state
             .inbox
-            .integration(tenant, integration)
+            .integrations()
+            .get(tenant, integration)
             .await?
             .principals
             .is_empty()
@@ -76,7 +77,8 @@ impl Frontend {
             if !self
                 .state
                 .inbox
-                .remove_integration(partition, integration)
+                .integrations()
+                .remove(partition, integration)
                 .await?
             {
                 return Ok(NodeResponse::Unavailable);

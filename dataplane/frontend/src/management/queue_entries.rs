@@ -24,7 +24,7 @@ impl Frontend {
         if !self.state.level.allows(ClusterLevel::WHOLE_QUEUES) {
             return Ok(StoredResponse::UpgradeNeeded);
         }
-        let found = self.state.inbox.find_queues(tenant, after, limit).await?;
+        let found = self.state.inbox.queues().find(tenant, after, limit).await?;
         Ok(StoredResponse::Queues {
             queues: found.queues,
             next: found.next,
@@ -43,7 +43,7 @@ impl Frontend {
         }
         let (inbox, time) = (&self.state.inbox, ReadTime::now(&self.state.environment));
         let part = offset..offset.saturating_add(PAYLOAD_PART_BYTES_MAX);
-        let page = inbox.read_queue(tenant, queue, span, part, time.now_ms);
+        let page = inbox.queues().read(tenant, queue, span, part, time.now_ms);
         let Some(page) = page.await? else {
             return Ok(StoredResponse::NoSession);
         };

@@ -23,7 +23,8 @@ impl Frontend {
         if !held_level::has_integrations(&state.level) {
             return Ok(NodeResponse::Unavailable);
         }
-        let mut backlog = state.inbox.integration(tenant, integration).await?.backlog;
+        let integrations = state.inbox.integrations();
+        let mut backlog = integrations.get(tenant, integration).await?.backlog;
         let ahead_ms = state.environment.date_ahead_ms();
         backlog.oldest_ms = backlog
             .oldest_ms
@@ -81,10 +82,8 @@ impl Frontend {
         limit: usize,
     ) -> Result<StoredResponse, RequestError> {
         let time = ReadTime::now(&self.state.environment);
-        let page = self
-            .state
-            .inbox
-            .browse_queue(tenant, client, (from, limit), time.now_ms);
+        let queues = self.state.inbox.queues();
+        let page = queues.browse(tenant, client, (from, limit), time.now_ms);
         let Some(mut page) = page.await? else {
             return Ok(StoredResponse::NoSession);
         };
@@ -126,10 +125,8 @@ impl Frontend {
                 reply.ok_or(RequestError::NoReply)??
             }
             None => {
-                state
-                    .inbox
-                    .drop_queued(tenant, &client, through, None)
-                    .await?
+                let queues = state.inbox.queues();
+                queues.drop_oldest(tenant, &client, through, None).await?
             }
         };
         Ok(dropped.map_or(StoredResponse::NoSession, |dropped| {

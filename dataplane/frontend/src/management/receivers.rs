@@ -195,7 +195,7 @@ impl Count {
             state.connections.client(tenant, &client).is_some()
         });
         let own: Vec<_> = clients.iter().map(|(client, _)| client.clone()).collect();
-        let stored = state.inbox.query_clients(tenant, &own).await?.into_iter();
+        let stored = state.inbox.clients().query(tenant, &own).await?.into_iter();
         let persistent = stored.filter(|stored| stored.expiry_seconds > 0);
         let persistent: BTreeSet<_> = persistent.map(|stored| stored.client).collect();
         clients.retain(|(client, _)| !persistent.contains(client));
@@ -210,12 +210,8 @@ impl Count {
                 .iter()
                 .map(|(client, _)| client.clone()),
         );
-        let stored = self
-            .state
-            .inbox
-            .query_clients(self.tenant, &clients)
-            .await?
-            .into_iter();
+        let sessions = self.state.inbox.clients();
+        let stored = sessions.query(self.tenant, &clients).await?.into_iter();
         self.sessions = Sessions::Queried(stored.map(|one| (one.client.clone(), one)).collect());
         Ok(())
     }
@@ -239,7 +235,9 @@ impl Count {
     ) -> Result<(), ReadError> {
         let has_routes = subscriptions.iter().any(|one| one.incarnation.is_some());
         let stored = match &mut self.sessions {
-            Sessions::InReplica if has_routes => self.state.inbox.client(self.tenant, &client)?,
+            Sessions::InReplica if has_routes => {
+                self.state.inbox.clients().get(self.tenant, &client)?
+            }
             Sessions::Queried(sessions) if has_routes => sessions.remove(&client),
             Sessions::InReplica | Sessions::Queried(_) | Sessions::Ignored => None,
         };

@@ -52,10 +52,8 @@ impl Frontend {
         client: &ClientId,
     ) -> Result<(), RequestError> {
         self.disconnect(tenant, client).await;
-        let stored = self
-            .state
-            .inbox
-            .query_clients(tenant, std::slice::from_ref(client));
+        let clients = self.state.inbox.clients();
+        let stored = clients.query(tenant, std::slice::from_ref(client));
         match stored.await?.pop() {
             Some(stored) => self.end_stored(tenant, stored).await,
             None => Ok(()),
@@ -102,11 +100,8 @@ impl Frontend {
             Ok(_) | Err(SessionError::Stale) => {}
             Err(error) => return Err(error.into()),
         }
-        let has_open_log = self
-            .state
-            .inbox
-            .has_open_log_for(&attached.session)
-            .unwrap_or(is_logged);
+        let logs = self.state.inbox.event_log();
+        let has_open_log = logs.is_open_for(&attached.session).unwrap_or(is_logged);
         if attached.ended.is_some() && !has_open_log {
             let date_ms = self.state.environment.date_ms();
             let event = deleted_session(stored.client.as_bytes());

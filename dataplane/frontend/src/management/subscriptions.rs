@@ -36,7 +36,8 @@ impl Frontend {
         max: usize,
     ) -> Result<Option<SubscriptionPage>, RequestError> {
         let inbox = &self.state.inbox;
-        let stored = inbox.stored_subscriptions(tenant, &client, after.as_deref(), max);
+        let clients = inbox.clients();
+        let stored = clients.subscriptions(tenant, &client, after.as_deref(), max);
         let stored = stored.await?;
         let connection = self.connection(tenant, client);
         let is_connected = connection.is_some();

@@ -71,14 +71,14 @@ pub(crate) async fn publish_due(state: Arc<FrontendState>) {
     let mut taken = BTreeSet::new();
     loop {
         let now_ms = state.environment.now_ms();
-        let due = state.inbox.take_tenants_with_wills(now_ms);
+        let due = state.inbox.wills().take_tenants(now_ms);
         waiting.extend(due.into_iter().filter(|tenant| taken.insert(*tenant)));
         while turns.len() < TENANTS_AT_ONCE
             && let Some(tenant) = waiting.pop_front()
         {
             turns.push(turn(&state, tenant).map(move |outcome| (tenant, outcome)));
         }
-        let wait = state.inbox.next_will_due().map_or(WAIT_MAX, |due_ms| {
+        let wait = state.inbox.wills().next_due().map_or(WAIT_MAX, |due_ms| {
             Duration::from_millis(due_ms.saturating_sub(now_ms)).min(WAIT_MAX)
         });
         tokio::select! {
@@ -89,7 +89,7 @@ pub(crate) async fn publish_due(state: Arc<FrontendState>) {
                 TurnOutcome::Done => { taken.remove(&tenant); }
             },
             () = tokio::time::sleep(wait) => {}
-            () = state.inbox.next_will_due_changed() => {}
+            () = state.inbox.wills().next_due_changed() => {}
         }
     }
 }
@@ -102,7 +102,8 @@ enum TurnOutcome {
 
 async fn turn(state: &Arc<FrontendState>, tenant: TenantId) -> TurnOutcome {
     let now_ms = state.environment.now_ms();
-    let wills = state.inbox.due_wills(tenant, now_ms, WILLS_PER_TURN).await;
+    let wills = state.inbox.wills();
+    let wills = wills.due(tenant, now_ms, WILLS_PER_TURN).await;
     let wills = match wills {
         Ok(wills) => wills,
         Err(error) => {
@@ -161,7 +162,7 @@ pub(crate) fn note_status_changed(state: &FrontendState, tenant: TenantId) {
 }
 
 fn check_again(state: &FrontendState, tenant: TenantId, earliest_ms: u64) {
-    if let Err(error) = state.inbox.note_next_will(tenant, earliest_ms) {
+    if let Err(error) = state.inbox.wills().note_next(tenant, earliest_ms) {
         tracing::debug!(%tenant, %error, "due wills are left to the next leader of the range");
     }
 }
@@ -172,7 +173,7 @@ pub(crate) async fn publish_earlier(
     state: &Arc<FrontendState>,
     session: &SessionRef,
 ) -> Result<(), WillError> {
-    for will in state.inbox.earlier_wills(session).await? {
+    for will in state.inbox.wills().earlier(session).await? {
         publish(state, will).await?;
     }
     Ok(())
@@ -193,7 +194,8 @@ async fn publish(state: &Arc<FrontendState>, will: DueWill) -> Result<(), WillEr
     }
     if !state
         .inbox
-        .claim_will(&will)
+        .wills()
+        .claim(&will)
         .await
         .map_err(WillError::Claim)?
     {
@@ -202,7 +204,7 @@ async fn publish(state: &Arc<FrontendState>, will: DueWill) -> Result<(), WillEr
     if is_allowed(state, &will)? {
         deliver(state, &will).await?;
     }
-    Ok(state.inbox.forget_will(&will).await?)
+    Ok(state.inbox.wills().forget(&will).await?)
 }
 
 /// Whether the credential may publish the will now. A suspension does not hold it back, or a retained

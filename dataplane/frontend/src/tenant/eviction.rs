@@ -129,7 +129,8 @@ impl Eviction {
             let Some(max) = evicts_above(limits, level) else {
                 return;
             };
-            let evicting = inbox.evict(tenant, max, environment.now_ms(), |client, count| {
+            let queues = inbox.queues();
+            let evicting = queues.evict(tenant, max, environment.now_ms(), |client, count| {
                 report_evicted(counts, environment, max, (client, count));
             });
             match evicting.await {

@@ -118,7 +118,14 @@ impl Harness {
         let restarted = self.reopen(change).await;
         restarted.snapshot();
         // The first round of background work finds what the former process left.
-        while restarted.inbox.expire(unix_ms()).await.unwrap().more {}
+        while restarted
+            .inbox
+            .upkeep()
+            .expire(unix_ms())
+            .await
+            .unwrap()
+            .more
+        {}
         restarted
     }
 
@@ -153,7 +160,14 @@ impl Harness {
     /// Returns once nothing is left of a tenant's ended sessions.
     pub(crate) async fn until_removed(&self, tenant: u8) {
         let tenant = tenant_id(tenant);
-        while !self.inbox.ended_sessions(tenant).await.unwrap().is_empty() {
+        while !self
+            .inbox
+            .ended()
+            .sessions(tenant)
+            .await
+            .unwrap()
+            .is_empty()
+        {
             until_next_check().await;
         }
     }

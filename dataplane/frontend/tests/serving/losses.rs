@@ -38,7 +38,8 @@ async fn presence(harness: &Harness, tenant: u8, client: &str) -> Option<StoredP
     let client = [ClientId::try_from(client).unwrap()];
     let found = harness
         .inbox
-        .query_clients(tenant_id(tenant), &client)
+        .clients()
+        .query(tenant_id(tenant), &client)
         .await;
     found.unwrap().pop().map(|of| of.presence)
 }
@@ -65,7 +66,7 @@ async fn a_session_and_its_shared_queue_outlast_a_suspension_and_refused_devices
     let mut rounds = tokio::time::interval(std::time::Duration::from_millis(50));
     while presence(&harness, BETA, "reader").await.is_some() {
         rounds.tick().await;
-        harness.inbox.expire(unix_ms()).await.unwrap();
+        harness.inbox.upkeep().expire(unix_ms()).await.unwrap();
     }
     harness.change(set_tenant(ACME, free()));
     let mut reader = harness.device().await;

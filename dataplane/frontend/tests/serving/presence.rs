@@ -252,7 +252,7 @@ async fn the_log_follows_its_setting_and_its_limits() {
     harness.change(set_tenant(ACME, limits.clone()));
     logged.farewell().await;
     assert_eq!(harness.told.types_of("logged"), [DISCONNECTED]);
-    until(|| harness.inbox.log_state(acme).unwrap().is_none()).await;
+    until(|| harness.inbox.event_log().state(acme).unwrap().is_none()).await;
     harness.change(log_on(ACME, limits));
     assert_eq!(
         frontend

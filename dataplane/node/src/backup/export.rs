@@ -56,10 +56,10 @@ impl<F: Write> Writer<F> {
         let mut records = Records::create(file, date_ms)?;
         // In this order, a QoS 2 publish that its session knows as finished is among the retained messages.
         let exported = match purpose {
-            Purpose::Restore => stores.inbox.export(tenant).await,
+            Purpose::Restore => stores.inbox.backups().export(tenant).await,
             Purpose::Conversion => {
                 records.write(&Record::Conversion)?;
-                stores.inbox.export_for_conversion(tenant).await
+                stores.inbox.backups().export_for_conversion(tenant).await
             }
         };
         let (sessions, of_inbox) = exported.map_err(BackupError::of_store)?;

@@ -118,7 +118,7 @@ impl Load {
                 next.map_or(Stage::Finishing, Stage::Routes)
             }
             Stage::Finishing => {
-                let finished = stores.inbox.finish_load(tenant).await;
+                let finished = stores.inbox.backups().finish_load(tenant).await;
                 finished.map_err(BackupError::of_store)?;
                 info!(%tenant, "the data of a tenant is restored");
                 return Ok(ControlFlow::Break(BackupResponse::Done));
@@ -146,7 +146,7 @@ async fn disconnect(
     stores.inbox.refresh_figures(tenant).await;
     let is_in_use = frontend.has_connections(tenant)
         || stores.inbox.figures(tenant)?.connections > 0
-        || stores.inbox.has_due_wills(tenant, now_ms);
+        || stores.inbox.wills().has_due(tenant, now_ms);
     if !is_in_use || since.elapsed() >= CONNECTIONS_END_MAX {
         return Ok(Stage::Erasing);
     }
@@ -195,8 +195,8 @@ async fn store(
         Record::Partition(_) | Record::Conversion => {}
         Record::Sessions(page) => {
             let loaded = match purpose {
-                Purpose::Restore => stores.inbox.load(target, page).await,
-                Purpose::Conversion => stores.inbox.load_current(target, page).await,
+                Purpose::Restore => stores.inbox.backups().load(target, page).await,
+                Purpose::Conversion => stores.inbox.backups().load_current(target, page).await,
             };
             if matches!(loaded, Err(SessionError::Stale)) {
                 return Err(BackupError::InUse);
@@ -218,7 +218,7 @@ pub(crate) async fn add_next_routes(
     tenant: TenantId,
     from: RoutesCursor,
 ) -> Result<Option<RoutesCursor>, BackupError> {
-    let (sessions, next) = stores.inbox.routes_needed(tenant, from).await?;
+    let (sessions, next) = stores.inbox.backups().routes_needed(tenant, from).await?;
     let sessions = sessions.into_iter();
     let adding = sessions.map(|session| add_routes_of(&stores.dist, tenant, session));
     try_join_all(adding).await.map_err(BackupError::of_store)?;

@@ -66,9 +66,9 @@ pub struct Attached {
     pub ended: Option<SessionEnd>,
     /// Another connection owned the session. It was told, and can change nothing any more.
     pub former: Option<FormerOwner>,
-    /// The connection is in the event log: [log its end](crate::Inbox::submit_disconnect) too.
+    /// The connection is in the event log: [log its end](crate::EventLogs::submit_disconnect) too.
     pub logged: Option<LoggedConnection>,
-    /// `false`: [`Inbox::earlier_wills`](crate::Inbox::earlier_wills) would find none.
+    /// `false`: [`Wills::earlier`](crate::Wills::earlier) would find none.
     pub may_have_earlier_wills: bool,
     /// Packet identifiers of QoS 2 messages from the client that are stored for every receiver and
     /// wait for their PUBREL. If the client sends one again, do not route it again.

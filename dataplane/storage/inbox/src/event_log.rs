@@ -256,7 +256,7 @@ pub struct LogState {
     pub readers: BTreeMap<ObjectId, ReaderCursor>,
     /// When a node that takes the log to be on last added to it.
     pub used_ms: u64,
-    /// When [`Inbox::trim_log`](crate::Inbox::trim_log) has rows to remove.
+    /// When [`EventLogs::trim`](crate::EventLogs::trim) has rows to remove.
     pub trim_due_ms: Option<u64>,
 }
 

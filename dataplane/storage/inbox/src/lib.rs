@@ -20,8 +20,9 @@
 //!    the queue. A block is removed with the last batch that refers to it.
 //!
 //! # Where to find what
-//! - [`Inbox`]: the service, all that other crates call. [`Owner`]: a connection, as this store
-//!   sees it.
+//! - [`Inbox`]: the service. It has the life of a session and its queue. [`Owner`]: a connection, as this store sees it.
+//! - The views that it lends, each with a file in `service`. For connections: [`Shares`], [`Wills`], [`Integrations`], [`EventLogs`].
+//!   For those who manage tenants: [`Clients`], [`Queues`], [`Backups`]. For background work: [`Upkeep`], [`EndedSessions`], [`LockOuts`].
 //! - `command`, `reply`: the commands that the log carries, and their replies. `apply`: what each command
 //!   does.
 //! - `keys`, `rows`, `batch`, `body`, `will`: the stored forms, with tables. `bounds`: the upper
@@ -33,7 +34,7 @@
 //! - `event_log`: a tenant's events and when its clients were last seen. `apply/presence.rs` adds to it.
 //! - `incidents`: queues that fill up or lose messages, for the front end to report.
 //! - `integration`, `settlement`, `apply/managed.rs`: the queues of integrations, and the count of what they drop.
-//! - `eviction`, `service/evict.rs`: which queues give way when their tenant's storage is full.
+//! - `eviction`, `service/queues/evict.rs`: which queues give way when their tenant's storage is full.
 //! - `backup`: what the rows become in a backup, and [`SessionsCheck`] before they are loaded.
 //!   [`Division`]: how a spread tenant gets those of an ordinary one.
 //! - `held_level`: what differs while the cluster is held below level 5.
@@ -178,7 +179,10 @@ pub use queue_walk::QueuePage;
 pub use registration::{Nodes, Registration};
 pub use reservation::Reservation;
 pub use routes_walk::{RoutesCursor, SessionRoutes};
-pub use service::{Dropped, Inbox, LiveOutcome, PendingDisconnect, ShareMembers};
+pub use service::{
+    Backups, Clients, Dropped, EndedSessions, EventLogs, Inbox, Integrations, LiveOutcome,
+    LockOuts, PendingDisconnect, Queues, ShareMembers, Shares, Upkeep, Wills,
+};
 pub use session::{
     AttachRequest, EXPIRY_NEVER, EndedSession, Expired, FormerOwner, Intent, LiveGrant,
     NewSubscription, Owner, SessionKind, StoredSubscription, SubscriptionState, TenantFigures,

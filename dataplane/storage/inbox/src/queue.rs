@@ -77,7 +77,7 @@ pub struct Target {
 
 /// The member of a shared subscription whose turn it is. If it is offline or its session has ended,
 /// or if other messages already wait, the message goes to the shared queue: see
-/// [`Inbox::take_shared`](crate::Inbox::take_shared).
+/// [`Shares::take`](crate::Shares::take).
 #[derive(Debug, Clone)]
 pub struct SharedTarget {
     /// The filter, with its share name.

@@ -4,26 +4,23 @@ mod abandoned;
 mod acknowledge;
 mod attach;
 mod backup;
-mod browse;
 mod clients;
 mod detach;
 mod ended;
 mod erase;
 mod event_log;
-mod evict;
-mod expire;
 mod handover;
 mod insert;
 mod integrations;
 mod lock_out;
 mod owner;
 mod qos2_publishes;
+mod queues;
 mod remote;
-mod review;
-mod share;
+mod shares;
 mod subscriptions;
 mod takeover;
-mod transfer;
+mod upkeep;
 mod wills;
 
 use std::collections::BTreeMap;
@@ -32,6 +29,7 @@ use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 use std::sync::{Arc, OnceLock};
 use std::time::Duration;
 
+use futures_util::future::try_join_all;
 use parking_lot::Mutex;
 use tessera_mqtt::{ClientId, Message};
 use tessera_shard::{
@@ -44,7 +42,7 @@ use tessera_store_base::payloads::Payloads;
 use tessera_store_base::{
     DueTenants, NodeSession, PartitionFigures, RecentRows, SessionIncarnation,
 };
-use tessera_tenancy::TenantId;
+use tessera_tenancy::{PrincipalId, TenantId};
 use tokio::sync::watch;
 
 use crate::apply::Machine;
@@ -59,18 +57,28 @@ use crate::query;
 use crate::registration::{Nodes, Registration};
 use crate::reply::Reply;
 use crate::rows::SessionRow;
-use crate::session::{LiveGrant, TenantFigures, WillEnd};
+use crate::session::{LiveGrant, TenantFigures};
 use crate::shared_members::SharedMembers;
 use crate::tenant_bounds::TenantBounds;
-use crate::will::WillNumber;
 
+use abandoned::Unreported;
 use acknowledge::DelayedAcks;
-
-pub use browse::Dropped;
-pub use event_log::PendingDisconnect;
-use expire::Round;
 use remote::NoticeHandler;
-pub use review::ShareMembers;
+use upkeep::Round;
+
+pub use backup::Backups;
+pub use clients::Clients;
+pub use ended::EndedSessions;
+pub use event_log::{EventLogs, PendingDisconnect};
+pub use integrations::Integrations;
+pub use lock_out::LockOuts;
+pub use queues::{Dropped, Queues};
+pub use shares::Shares;
+pub use upkeep::{ShareMembers, Upkeep};
+pub use wills::Wills;
+
+/// How old the principal of a session may be on a node without a replica. It changes only with a new session.
+const PRINCIPAL_AGE_MAX: Duration = Duration::from_secs(5);
 
 /// What happened to a message that is not queued.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -83,7 +91,8 @@ pub enum LiveOutcome {
     NoSubscription,
 }
 
-/// The sessions of clients. Cheap to clone.
+/// The sessions of clients: their owners, their subscriptions and their queues. Each further subject has a view of its own,
+/// such as [`wills`](Self::wills). Cheap to clone.
 #[derive(Clone)]
 pub struct Inbox {
     inner: Arc<Inner>,
@@ -106,13 +115,7 @@ struct Inner {
     client_locks: ClientLocks,
     delayed_acks: DelayedAcks,
     transient_epoch: AtomicU64,
-    /// The wills of connections whose detach is not answered yet, and what happens to them.
-    detaching: Mutex<BTreeMap<SessionKey, (WillNumber, WillEnd)>>,
-    /// Clients that may be online in the shard although they have no connection here, and what
-    /// happens to their wills.
-    abandoned: Mutex<BTreeMap<SessionKey, WillEnd>>,
-    /// Those of them that are being set offline now.
-    going_offline: Mutex<BTreeMap<SessionKey, WillEnd>>,
+    unreported: Unreported,
     /// Tenants with sessions that expire.
     due: Arc<DueTenants>,
     /// Tenants with wills that wait for their time.
@@ -185,9 +188,7 @@ impl Inbox {
             client_locks: ClientLocks::default(),
             delayed_acks: DelayedAcks::new(),
             transient_epoch: AtomicU64::new(1),
-            detaching: Mutex::default(),
-            abandoned: Mutex::default(),
-            going_offline: Mutex::default(),
+            unreported: Unreported::new(Arc::clone(&memory.full_scan_due)),
             due: memory.due,
             wills_due: memory.wills_due,
             ended: memory.ended,
@@ -201,6 +202,56 @@ impl Inbox {
         Self {
             inner: Arc::new(inner),
         }
+    }
+
+    /// The event logs of tenants.
+    pub fn event_log(&self) -> EventLogs<'_> {
+        EventLogs { inbox: self }
+    }
+
+    /// The sessions of tenants on their way into a backup, or out of one.
+    pub fn backups(&self) -> Backups<'_> {
+        Backups { inbox: self }
+    }
+
+    /// The clients with stored sessions, whoever owns these.
+    pub fn clients(&self) -> Clients<'_> {
+        Clients { inbox: self }
+    }
+
+    /// The queues of sessions and shared subscriptions, seen from outside.
+    pub fn queues(&self) -> Queues<'_> {
+        Queues { inbox: self }
+    }
+
+    /// The shared subscriptions of stored sessions.
+    pub fn shares(&self) -> Shares<'_> {
+        Shares { inbox: self }
+    }
+
+    /// The stored wills of clients.
+    pub fn wills(&self) -> Wills<'_> {
+        Wills { inbox: self }
+    }
+
+    /// The sessions that have ended and still have rows.
+    pub fn ended(&self) -> EndedSessions<'_> {
+        EndedSessions { inbox: self }
+    }
+
+    /// The sessions and queues of integrations.
+    pub fn integrations(&self) -> Integrations<'_> {
+        Integrations { inbox: self }
+    }
+
+    /// The tenants whose devices cannot connect.
+    pub fn lock_outs(&self) -> LockOuts<'_> {
+        LockOuts { inbox: self }
+    }
+
+    /// The background work that ends sessions and sets them offline.
+    pub fn upkeep(&self) -> Upkeep<'_> {
+        Upkeep { inbox: self }
     }
 
     /// Whether this node has a replica of the tenant's sessions.
@@ -302,6 +353,52 @@ impl Inbox {
         let tenant = tenant.partition_of(client);
         let row = self.read(tenant, |rows| query::registration(rows, tenant, client))?;
         Ok(row.map(|row| row.owner))
+    }
+
+    /// Who owns a stored session, as far as this node knows. `None`: it does not know the session.
+    pub fn principal_of(
+        &self,
+        tenant: TenantId,
+        client: &ClientId,
+        incarnation: SessionIncarnation,
+    ) -> Result<Option<PrincipalId>, ReadError> {
+        let row = self.recent_session_row(tenant, client.as_bytes(), PRINCIPAL_AGE_MAX)?;
+        let row = row.filter(|row| row.incarnation == incarnation.0);
+        Ok(row.map(|row| row.principal))
+    }
+
+    /// Returns when this node's reads show everything that was committed for the tenant before the call.
+    pub async fn catch_up_tenant(&self, tenant: TenantId) -> Result<(), ReadError> {
+        let partitions = tenant
+            .partitions()
+            .map(|id| self.inner.store.until_current(id));
+        try_join_all(partitions).await.map(drop)
+    }
+
+    fn has_owner(&self, key: &SessionKey) -> bool {
+        self.inner
+            .owners
+            .with(key.tenant(), key.client(), |_| ())
+            .is_some()
+    }
+
+    /// Takes the tenants that are due, and whose shard this node leads. For the others, `first_due` says whether their leader
+    /// still has work.
+    fn take_led(
+        &self,
+        dues: &DueTenants,
+        now_ms: u64,
+        first_due: impl Fn(&dyn Rows, TenantId) -> Result<Option<u64>, RowError>,
+    ) -> Vec<TenantId> {
+        let due = dues.take(now_ms).into_iter();
+        let (led, followed): (Vec<_>, _) = due
+            .filter(|tenant| self.has(*tenant))
+            .partition(|tenant| self.leads(&self.shard(*tenant)));
+        for tenant in followed {
+            let first_due = self.shard(tenant).read(|rows| first_due(rows, tenant));
+            dues.note_as_follower(tenant, first_due, now_ms);
+        }
+        led
     }
 
     /// Whether this node does the background work of a shard: it does if it leads the shard.

@@ -79,7 +79,7 @@ pub trait Owner: Send + Sync {
     fn room(&self) -> usize;
 
     /// The queue of a shared subscription has messages: take some with
-    /// [`Inbox::take_shared`](crate::Inbox::take_shared) when there is room. Returns whether there
+    /// [`Shares::take`](crate::Shares::take) when there is room. Returns whether there
     /// is room now. It may also be called when there is nothing new.
     fn notify_shared(&self) -> bool;
 
@@ -168,7 +168,7 @@ impl fmt::Debug for FormerOwner {
 }
 
 /// Some of what an ended session has left. First remove its routes in dist, then call
-/// [`Inbox::remove_ended`](crate::Inbox::remove_ended).
+/// [`EndedSessions::remove`](crate::EndedSessions::remove).
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct EndedSession {
     /// The tenant, or the partition that has the rows.
@@ -306,7 +306,7 @@ impl Add for TenantFigures {
 /// The result of one step of expiry.
 #[derive(Debug, Clone, PartialEq, Eq, Default)]
 pub struct Expired {
-    /// Sessions that have ended. [`Inbox::ended_sessions`](crate::Inbox::ended_sessions) finds what
+    /// Sessions that have ended. [`EndedSessions::sessions`](crate::EndedSessions::sessions) finds what
     /// they have left.
     pub sessions: usize,
     /// Whose sessions have expired, each with its tenant or partition. One step ends only a few hundred.

@@ -53,7 +53,7 @@ pub struct ArmedWill {
     pub delay_seconds: u32,
 }
 
-/// A will that is due. [Claim it](crate::Inbox::claim_will), publish it, then [remove it](crate::Inbox::forget_will).
+/// A will that is due. [Claim it](crate::Wills::claim), publish it, then [remove it](crate::Wills::forget).
 #[derive(Debug, Clone)]
 pub struct DueWill {
     /// The tenant.

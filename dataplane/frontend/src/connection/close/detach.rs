@@ -48,7 +48,8 @@ impl Detaching {
         drop(self.session);
         self.state.tenants.release(tenant);
         if let Some(pending) = self.pending_disconnect {
-            self.state.inbox.finish_disconnect(*pending).await;
+            let logs = self.state.inbox.event_log();
+            logs.finish_disconnect(*pending).await;
         }
     }
 

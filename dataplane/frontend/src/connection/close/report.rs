@@ -47,7 +47,12 @@ impl Closing {
             serving.reporter().report_presence(event);
         }
         let (logged, end) = (logged?, connection_end(end));
-        Some(Box::new(state.inbox.submit_disconnect(stored, logged, end)))
+        Some(Box::new(
+            state
+                .inbox
+                .event_log()
+                .submit_disconnect(stored, logged, end),
+        ))
     }
 
     /// Call it before the outbox is closed.

@@ -243,7 +243,7 @@ impl Connecting {
             .outbox
             .with(|outbound, out| outbound.resume(sent, &released, out));
         if session.is_integration() {
-            self.state.inbox.begin_settling(&attached);
+            self.state.inbox.integrations().begin_settling(&attached);
             session
                 .outbox
                 .with(|outbound, _out| outbound.send_expired());

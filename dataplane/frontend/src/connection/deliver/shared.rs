@@ -25,7 +25,7 @@ impl Session {
         }
         self.shared_memberships.begin_look();
         let tenant = self.tenant.id;
-        let may_wait = |filter: &&FilterSpec| state.inbox.may_have_waiting(tenant, filter);
+        let may_wait = |filter: &&FilterSpec| state.inbox.shares().may_have_waiting(tenant, filter);
         let filters = self.shared_memberships.filters().filter(may_wait);
         let mut filters: Vec<_> = filters.cloned().collect();
         if filters.is_empty() {
@@ -57,7 +57,8 @@ async fn take_first(
     now_ms: u64,
 ) -> Result<bool, SessionError> {
     for filter in filters {
-        if inbox.take_waiting(session, filter, room, now_ms).await? {
+        let shares = inbox.shares();
+        if shares.take_waiting(session, filter, room, now_ms).await? {
             return Ok(true);
         }
     }

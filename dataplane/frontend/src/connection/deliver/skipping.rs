@@ -125,7 +125,7 @@ impl Session {
         self.inbox.is_fetch_suspended = true;
         self.completions.push(async move {
             // Without the end of the queue, the next fetch has to ask again.
-            let queue_end = state.inbox.queue_end(&session).await.unwrap_or(0);
+            let queue_end = state.inbox.queues().end(&session).await.unwrap_or(0);
             let caught_up = state.catch_up_config(session.tenant).await;
             Completion::DenialsFinal(caught_up.map(|()| queue_end.max(fetched_below)))
         });

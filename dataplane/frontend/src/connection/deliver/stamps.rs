@@ -55,7 +55,8 @@ impl Session {
         }
         let from = self.inbox.next_fetch;
         let unsent = once(from..from + fetched.dropped).chain(unsent);
-        state.inbox.note_unsent(&self.inbox.session, from, unsent);
+        let integrations = state.inbox.integrations();
+        integrations.note_unsent(&self.inbox.session, from, unsent);
         stamped
     }
 

@@ -74,7 +74,10 @@ impl Serving {
 
 /// Returns when messages have left the queue, or the tenant's limits or settings have changed.
 async fn until_moved(inbox: &Inbox, limits: &TenantLimits, queue: &StoredQueue) {
-    let start = || inbox.queue_start(limits.tenant(), &queue.client, queue.share.as_ref());
+    let start = || {
+        let queues = inbox.queues();
+        queues.start(limits.tenant(), &queue.client, queue.share.as_ref())
+    };
     let (generation, first) = (limits.generation(), start().await.ok().flatten());
     loop {
         sleep(CHECK_PAUSE).await;

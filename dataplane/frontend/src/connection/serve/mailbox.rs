@@ -38,7 +38,8 @@ impl Serving {
         through: Option<u64>,
     ) -> Result<Result<Option<Dropped>, SessionError>, End> {
         let (inbox, owner) = (self.state.inbox.clone(), self.session.inbox.session.clone());
-        let dropping = inbox.drop_queued(owner.tenant, &owner.client, through, Some(&owner));
+        let queues = inbox.queues();
+        let dropping = queues.drop_oldest(owner.tenant, &owner.client, through, Some(&owner));
         match self.write_during(dropping).await {
             // The command may still be applied, and would not know of messages that are sent until then.
             Err(error @ SessionError::Propose(_)) => Err(End::unknown_outcome(&error)),

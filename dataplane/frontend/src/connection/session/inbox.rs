@@ -95,7 +95,7 @@ impl InboxSession {
     /// Gives a transient session a queue for its shared subscriptions, if it has none.
     pub(crate) async fn ensure_queue(&mut self, inbox: &Inbox) -> Result<(), SessionError> {
         if !self.has_queue() {
-            self.session = inbox.store_session(&self.session).await?;
+            self.session = inbox.shares().store_session(&self.session).await?;
             self.has_shared_queue = true;
         }
         Ok(())

@@ -80,7 +80,7 @@ impl Subscriber<'_> {
     /// Has the outbox record the topics of live messages, before new subscriptions take effect.
     async fn start_recording(&mut self) -> Result<Position, ReadError> {
         let queue_end = match self.session.inbox.is_persistent() {
-            true => self.state.inbox.queue_end(self.stored()).await?,
+            true => self.state.inbox.queues().end(self.stored()).await?,
             false => 0,
         };
         self.session.replay.note_recording();
@@ -226,7 +226,8 @@ impl Subscriber<'_> {
         if !filter.is_shared() {
             return Ok(SubscriptionLocation::Node);
         }
-        let waiting = self.state.inbox.shared_queue_len(self.tenant.id, filter)?;
+        let shares = self.state.inbox.shares();
+        let waiting = shares.queue_len(self.tenant.id, filter)?;
         Ok(match waiting {
             None => SubscriptionLocation::Node,
             Some(_) => SubscriptionLocation::Inbox,

@@ -264,7 +264,8 @@ impl Subscriber<'_> {
             return;
         }
         let owner: Arc<dyn Owner> = Arc::<Outbox>::clone(&self.session.outbox);
-        let membership = self.state.inbox.join_shared(self.tenant.id, filter, owner);
+        let shares = self.state.inbox.shares();
+        let membership = shares.join(self.tenant.id, filter, owner);
         memberships.join(filter.detached(), membership);
     }
 
@@ -274,7 +275,7 @@ impl Subscriber<'_> {
         let own: Vec<FilterSpec> = own.filter(FilterSpec::is_shared).collect();
         let (inbox, id, mut stored) = (&self.state.inbox, self.session.outbox.id(), Vec::new());
         for filter in own {
-            let waiting = inbox.query_shared_queue_len(self.tenant.id, &filter);
+            let waiting = inbox.shares().query_queue_len(self.tenant.id, &filter);
             if waiting.await.map_err(UnknownOutcome::from)?.is_none() {
                 continue;
             }

@@ -48,7 +48,8 @@ impl<'a> ClientReader<'a> {
         if let Some(partition) = self.partitions.last().copied() {
             let inbox = &frontend.state.inbox;
             let stored = inbox
-                .clients_of(partition, after.as_ref(), WINDOW_LEN)
+                .clients()
+                .page_of(partition, after.as_ref(), WINDOW_LEN)
                 .await?;
             self.after = stored.get(WINDOW_LEN - 1).map(|last| last.client.clone());
             if self.after.is_none() {

@@ -36,7 +36,7 @@ impl Frontend {
         let (dates, listed) = (Dates::now(state), ListedClient::from(client.clone()));
         if let Some(outbox) = state.connections.client(tenant, &listed) {
             activity.connection = Some(dates.of_counts(outbox.message_counts()));
-            let will = state.inbox.armed_will(tenant, &client).await?;
+            let will = state.inbox.wills().armed(tenant, &client).await?;
             activity.will = will.map(|will| excerpt_of(&will, with_payload));
         }
         if let Some(counts) = state.counts.get(tenant) {

@@ -112,7 +112,11 @@ impl Frontend {
     /// `None` also if the queue cannot be read now.
     async fn first_queued(&self, tenant: TenantId, client: &ClientId) -> Option<FirstQueued> {
         let (inbox, now_ms) = (&self.state.inbox, self.state.environment.now_ms());
-        let page = timeout(WAIT_MAX, inbox.browse_queue(tenant, client, (0, 1), now_ms)).await;
+        let page = timeout(
+            WAIT_MAX,
+            inbox.queues().browse(tenant, client, (0, 1), now_ms),
+        )
+        .await;
         let (queued, payload) = page.ok()?.ok()??.messages.into_iter().next()?;
         Some(FirstQueued {
             sequence: queued.sequence,
@@ -187,7 +191,7 @@ impl Frontend {
                 .nearest
                 .map(|(_, filter)| shortened(&filter.to_string())),
             is_complete,
-            queued_bytes: self.state.inbox.queued_bytes(tenant, client).await?,
+            queued_bytes: self.state.inbox.queues().bytes(tenant, client).await?,
             is_window_full,
             is_outbox_full,
         })
@@ -202,8 +206,8 @@ impl Frontend {
         let (mut found, mut after) = (Vec::new(), None::<String>);
         for _ in 0..SUBSCRIPTIONS_MAX / PAGE_SUBSCRIPTIONS {
             let inbox = &self.state.inbox;
-            let page =
-                inbox.stored_subscriptions(tenant, client, after.as_deref(), PAGE_SUBSCRIPTIONS);
+            let clients = inbox.clients();
+            let page = clients.subscriptions(tenant, client, after.as_deref(), PAGE_SUBSCRIPTIONS);
             let page = page.await?.unwrap_or_default();
             let Some(last) = page.last() else {
                 return Ok((found, true));
@@ -321,10 +325,8 @@ impl Frontend {
         tenant: TenantId,
         client: &ClientId,
     ) -> Result<Option<ClientRights>, ReadError> {
-        let stored = self
-            .state
-            .inbox
-            .query_clients(tenant, std::slice::from_ref(client));
+        let clients = self.state.inbox.clients();
+        let stored = clients.query(tenant, std::slice::from_ref(client));
         let Some(session) = stored.await?.pop() else {
             return Ok(None);
         };

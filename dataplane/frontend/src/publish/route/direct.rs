@@ -114,11 +114,8 @@ impl Walk<'_> {
 
     /// Whether a persistent session that is connected here has got this copy. If not, it counts as delivered from now on.
     fn has_copy(&self, target: &InboxTarget, origin: &PublishOrigin) -> bool {
-        let is_here = self
-            .state
-            .inbox
-            .has_room(self.tenant.id, &target.client)
-            .is_some();
+        let shares = self.state.inbox.shares();
+        let is_here = shares.has_room(self.tenant.id, &target.client).is_some();
         let to = Receivers::Owner(target.client.clone());
         is_here && !self.tenant.delivered_publishes.is_first(origin, to)
     }

@@ -70,7 +70,8 @@ impl Walk<'_> {
     }
 
     fn is_connected(&self, member: &InboxTarget) -> bool {
-        let here = self.state.inbox.has_room(self.tenant.id, &member.client);
+        let shares = self.state.inbox.shares();
+        let here = shares.has_room(self.tenant.id, &member.client);
         here.is_some() || self.elsewhere(&member.client).is_some()
     }
 
@@ -81,6 +82,7 @@ impl Walk<'_> {
             reservation: self
                 .state
                 .inbox
+                .shares()
                 .reserve_room(self.tenant.id, &member.client),
         };
         self.inbox(member, Some(turn));
@@ -123,12 +125,8 @@ async fn becomes_empty(
     }
     let deadline = Instant::now() + DRAIN_WAIT_MAX;
     while Instant::now() < deadline {
-        if state
-            .inbox
-            .queue_start(tenant.id, client, Some(filter))
-            .await
-            == Ok(None)
-        {
+        let queues = state.inbox.queues();
+        if queues.start(tenant.id, client, Some(filter)).await == Ok(None) {
             return true;
         }
         sleep(READ_PAUSE).await;

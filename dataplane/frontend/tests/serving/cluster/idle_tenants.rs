@@ -14,7 +14,7 @@ async fn followers_forget_a_tenant_whose_will_the_leader_has_published() {
     let hello = Hello::new(ACME, "device").watched();
     cluster.connected(2, &hello).await.hang_up().await;
     assert_eq!(watcher.receive_payload().await, "left");
-    let is_idle = |node| cluster.stores(node).inbox.next_will_due().is_none();
+    let is_idle = |node| cluster.stores(node).inbox.wills().next_due().is_none();
     cluster.until(|| NODES.into_iter().all(is_idle)).await;
     cluster.stop().await;
 }

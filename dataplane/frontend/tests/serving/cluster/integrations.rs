@@ -85,7 +85,7 @@ async fn the_backlog_of_a_spread_tenant_is_summed_up_delivered_and_removed_in_al
     publish_numbers(&mut publisher, "t", 0..3).await;
     cluster.change(&delete(WIDE));
     let (inbox, tenant) = (&cluster.stores(1).inbox, tenant_id(WIDE));
-    let is_clean = |partition| inbox.next_integration(partition, None) == Ok(None);
+    let is_clean = |partition| inbox.integrations().next_after(partition, None) == Ok(None);
     cluster.until(|| tenant.partitions().all(is_clean)).await;
     cluster.stop().await;
 }

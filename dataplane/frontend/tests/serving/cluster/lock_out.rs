@@ -14,7 +14,8 @@ async fn until_offline(cluster: &Cluster, tenant: u8, has_end: bool) {
         let found = cluster
             .stores(2)
             .inbox
-            .query_clients(tenant_id(tenant), &client)
+            .clients()
+            .query(tenant_id(tenant), &client)
             .await;
         let presence = found.unwrap_or_default().pop().map(|of| of.presence);
         if matches!(presence, Some(StoredPresence::Offline { expires_ms, .. }) if expires_ms.is_some() == has_end)

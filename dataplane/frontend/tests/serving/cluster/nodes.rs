@@ -321,7 +321,7 @@ fn open_engine(
 async fn expire(inbox: Inbox) {
     loop {
         // While a shard has no leader, nothing is done.
-        drop(inbox.expire(unix_ms()).await);
+        drop(inbox.upkeep().expire(unix_ms()).await);
         tokio::time::sleep(Duration::from_millis(20)).await;
     }
 }

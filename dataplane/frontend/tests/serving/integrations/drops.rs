@@ -160,6 +160,7 @@ async fn an_eviction_a_request_and_a_clean_start_are_counted() {
         respond(&harness.frontend, ACME, NodeRequestKind::Stored { request }).await;
         harness
             .inbox
+            .queues()
             .evict(tenant_id(ACME), 1_000, unix_ms(), |_, _| {})
             .await
             .unwrap();
@@ -291,8 +292,13 @@ async fn the_sessions_of_a_deleted_integration_end_although_the_node_restarts() 
     let harness = harness.reopen(|_folder| {}).await;
     let (inbox, tenant) = (&harness.inbox, tenant_id(ACME));
     let removing = async {
-        while inbox.next_integration(tenant, None).unwrap().is_some() {
-            inbox.expire(unix_ms()).await.unwrap();
+        while inbox
+            .integrations()
+            .next_after(tenant, None)
+            .unwrap()
+            .is_some()
+        {
+            inbox.upkeep().expire(unix_ms()).await.unwrap();
             until_next_check().await;
         }
         harness.until_removed(ACME).await;

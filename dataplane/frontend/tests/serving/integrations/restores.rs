@@ -13,7 +13,12 @@ async fn a_backlog_outlasts_a_database_that_lacks_it_and_goes_on_request() {
     publish_numbers(&mut publisher, "t/a", 0..3).await;
     harness.restore_database(first_tenants());
     for _ in 0..10 {
-        harness.inbox.expire(crate::clock::unix_ms()).await.unwrap();
+        harness
+            .inbox
+            .upkeep()
+            .expire(crate::clock::unix_ms())
+            .await
+            .unwrap();
         until_next_check().await;
     }
     harness.restore_database(first_tenants().chain([set_filters(ACME, &["t/#"])]));

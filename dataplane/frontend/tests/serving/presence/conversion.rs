@@ -65,7 +65,7 @@ async fn a_webhook_pauses_during_a_conversion_and_then_gets_all_events() {
         };
         frontend.note_event(tenant, event).await.unwrap();
         // Topics do not pause, so they show that the event has had its turn.
-        let log = || stores.inbox.log_state(tenant).unwrap();
+        let log = || stores.inbox.event_log().state(tenant).unwrap();
         until(|| log().is_some_and(|log| log.published >= log.end)).await;
     }
     assert!(batches.is_empty());

@@ -71,7 +71,7 @@ impl Inbox {
     /// will or is logged, or if a stored session or will has to be removed.
     ///
     /// If the future is dropped, the session has no owner: the next call of
-    /// [`expire`](Self::expire) sets it offline. Drop the future when the connection ends, so that
+    /// [`Upkeep::expire`](crate::Upkeep::expire) sets it offline. Drop the future when the connection ends, so that
     /// this attach cannot come after the client's next one.
     pub async fn attach(&self, request: AttachRequest) -> Result<Attached, AttachError> {
         self.attach_for(&request, request.principal).await
@@ -194,7 +194,7 @@ impl Inbox {
     /// it yet.
     fn ends_a_connection(&self, request: &AttachRequest) -> bool {
         let key = SessionKey::new(request.tenant, &request.client);
-        self.has_owner(&key) || self.unreported_end(&key) == Some(WillEnd::Published)
+        self.has_owner(&key) || self.inner.unreported.end_of(&key) == Some(WillEnd::Published)
     }
 
     /// The client's last attach that this node knows, if there are several nodes.

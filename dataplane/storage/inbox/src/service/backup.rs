@@ -19,19 +19,20 @@ use crate::session::TenantFigures;
 /// For how long transfers pause at most while the partitions of a tenant are frozen.
 const TRANSFER_PAUSE_MS: u32 = 10_000;
 
-impl Inbox {
+/// The sessions of tenants on their way into a backup, or out of one. See [`Inbox::backups`].
+#[derive(Debug, Clone, Copy)]
+pub struct Backups<'a> {
+    pub(super) inbox: &'a Inbox,
+}
+
+impl Backups<'_> {
     /// The sessions of each partition of a tenant at one moment after the call, and the sum of their figures. They include
     /// everything that was committed before the call.
     pub async fn export(
-        &self,
+        self,
         tenant: TenantId,
     ) -> Result<(Vec<Pages>, TenantFigures), SessionError> {
-        let map_row: ToBackup = match self
-            .inner
-            .store
-            .level()
-            .allows(ClusterLevel::WILLS_IN_BACKUPS)
-        {
+        let map_row: ToBackup = match self.inbox.level().allows(ClusterLevel::WILLS_IN_BACKUPS) {
             true => to_backup_with_wills,
             false => to_backup,
         };
@@ -40,20 +41,20 @@ impl Inbox {
 
     /// The same with the event log, for an ordinary tenant that becomes spread.
     pub async fn export_for_conversion(
-        &self,
+        self,
         tenant: TenantId,
     ) -> Result<(Vec<Pages>, TenantFigures), SessionError> {
         self.export_with(tenant, to_conversion).await
     }
 
     async fn export_with(
-        &self,
+        self,
         tenant: TenantId,
         map_row: ToBackup,
     ) -> Result<(Vec<Pages>, TenantFigures), SessionError> {
         let frozen = match tenant.is_spread() {
             true => self.freeze_partitions(tenant).await?,
-            false => vec![self.inner.store.freeze(tenant).await?],
+            false => vec![self.inbox.inner.store.freeze(tenant).await?],
         };
         let figures = frozen_figures(&frozen).await?;
         let pages = frozen.into_iter().map(|frozen| {
@@ -65,16 +66,23 @@ impl Inbox {
 
     /// Each partition has its own moment. So transfers pause, or a message could leave one that is not frozen yet for one
     /// that is.
-    async fn freeze_partitions(&self, tenant: TenantId) -> Result<Vec<Frozen>, SessionError> {
+    async fn freeze_partitions(self, tenant: TenantId) -> Result<Vec<Frozen>, SessionError> {
         let pause = |for_ms| {
             let command = Command::Partition(PartitionCommand::PauseTransfers { for_ms });
             try_join_all(Vec::from_iter(
-                tenant.partitions().map(|id| self.submit(id, &command)),
+                tenant
+                    .partitions()
+                    .map(|id| self.inbox.submit(id, &command)),
             ))
         };
         let freezing = async {
             pause(TRANSFER_PAUSE_MS).await?;
-            Ok(try_join_all(tenant.partitions().map(|id| self.inner.store.freeze(id))).await?)
+            Ok(try_join_all(
+                tenant
+                    .partitions()
+                    .map(|id| self.inbox.inner.store.freeze(id)),
+            )
+            .await?)
         };
         let frozen = timeout(
             Duration::from_millis((TRANSFER_PAUSE_MS / 2).into()),
@@ -87,9 +95,9 @@ impl Inbox {
     }
 
     /// Stores the next page of a tenant or a partition that has passed [`SessionsCheck`](crate::SessionsCheck). It may be repeated.
-    /// [Erase](Self::erase) the tenant before the first page. Other commands of the tenant are refused until
+    /// [Erase](crate::Inbox::erase) the tenant before the first page. Other commands of the tenant are refused until
     /// [`finish_load`](Self::finish_load).
-    pub async fn load(&self, tenant: TenantId, page: &[u8]) -> Result<(), SessionError> {
+    pub async fn load(self, tenant: TenantId, page: &[u8]) -> Result<(), SessionError> {
         let kept = without_received(page);
         // The shard refuses a page that cannot be read.
         self.load_current(tenant, kept.as_deref().unwrap_or(page))
@@ -97,21 +105,21 @@ impl Inbox {
     }
 
     /// The same for a page of sessions that no client has used since. Their unfinished QoS 2 publishes go on.
-    pub async fn load_current(&self, tenant: TenantId, page: &[u8]) -> Result<(), SessionError> {
-        done(&self.propose(tenant, Command::Load { page }).await?)
+    pub async fn load_current(self, tenant: TenantId, page: &[u8]) -> Result<(), SessionError> {
+        done(&self.inbox.propose(tenant, Command::Load { page }).await?)
     }
 
     /// All pages are stored. Sessions that were online in the backup go offline, as after a crash.
-    pub async fn finish_load(&self, tenant: TenantId) -> Result<(), SessionError> {
+    pub async fn finish_load(self, tenant: TenantId) -> Result<(), SessionError> {
         let replies = tenant
             .with_partitions()
-            .map(|id| self.propose(id, Command::FinishLoad));
+            .map(|id| self.inbox.propose(id, Command::FinishLoad));
         try_join_all(replies).await?.iter().try_for_each(done)
     }
 
     /// The next subscriptions of a tenant that need a route, and where the walk continues. One step, on another thread.
     pub async fn routes_needed(
-        &self,
+        self,
         tenant: TenantId,
         from: RoutesCursor,
     ) -> Result<(Vec<SessionRoutes>, Option<RoutesCursor>), ReadError> {
@@ -123,9 +131,8 @@ impl Inbox {
             tenant: partition,
             from,
         };
-        let (found, next) = self
-            .inner
-            .store
+        let store = &self.inbox.inner.store;
+        let (found, next) = store
             .read_in_steps(partition, Freshness::Committed, step)
             .await?;
         let next_partition = tenant.partitions().nth(partitions).map(|_| RoutesCursor {

@@ -1,57 +1,34 @@
 //! Clients with stored sessions, for those who ask about devices.
 
 use std::ops::ControlFlow;
-use std::time::Duration;
 
 use futures_util::future::try_join_all;
 use tessera_mqtt::ClientId;
 use tessera_shard::{Freshness, ReadError, Rows, StepBudget};
 use tessera_store_base::{SessionIncarnation, by_partition, page_len_per_partition};
-use tessera_tenancy::{CLIENT_ID_LEN_MAX, PrincipalId, TenantId};
+use tessera_tenancy::{CLIENT_ID_LEN_MAX, TenantId};
 
 use super::Inbox;
-use crate::attached::SessionRef;
 use crate::clients::{ClientWalk, StoredClient, stored_client};
 use crate::lookup::{Lookup, SUBSCRIPTIONS_PER_QUERY};
 use crate::query;
-use crate::scan::armed_will;
 use crate::session::StoredSubscription;
-use crate::will::ArmedWill;
 
-/// How old the principal of a session may be on a node without a replica. It changes only with a new session.
-const PRINCIPAL_AGE_MAX: Duration = Duration::from_secs(5);
 /// Clients of one query.
 const CLIENTS_PER_QUERY: usize = 128;
 
-impl Inbox {
-    /// Who owns a stored session, as far as this node knows. `None`: it does not know the session.
-    pub fn principal_of(
-        &self,
-        tenant: TenantId,
-        client: &ClientId,
-        incarnation: SessionIncarnation,
-    ) -> Result<Option<PrincipalId>, ReadError> {
-        let row = self.recent_session_row(tenant, client.as_bytes(), PRINCIPAL_AGE_MAX)?;
-        let row = row.filter(|row| row.incarnation == incarnation.0);
-        Ok(row.map(|row| row.principal))
-    }
+/// The clients with stored sessions, whoever owns these. See [`Inbox::clients`].
+#[derive(Debug, Clone, Copy)]
+pub struct Clients<'a> {
+    pub(super) inbox: &'a Inbox,
+}
 
-    /// The sequence number of the next message that a session's queue gets. All messages that were queued before the call,
-    /// through any node, have smaller ones.
-    pub async fn queue_end(&self, session: &SessionRef) -> Result<u64, ReadError> {
-        let (tenant, client) = (session.partition(), session.client.as_bytes());
-        let row = self
-            .session_row(tenant, client, Freshness::Committed)
-            .await?;
-        let row = row.filter(|row| row.incarnation == session.incarnation.0);
-        Ok(row.map_or(0, |row| row.next))
-    }
-
+impl Clients<'_> {
     /// The next clients with a stored session after the client `after`, as far as this node has applied the log: shorter
     /// identifiers first. Fewer than `max`: there are no more. Identifiers over [`CLIENT_ID_LEN_MAX`] are left out. It
     /// reads in steps, on another thread.
-    pub async fn clients(
-        &self,
+    pub async fn page(
+        self,
         tenant: TenantId,
         after: Option<&ClientId>,
         max: usize,
@@ -62,9 +39,7 @@ impl Inbox {
         );
         while found.len() < max {
             let after = found.last().map(|last| &last.client).or(after);
-            let pages = tenant
-                .partitions()
-                .map(|id| self.clients_of(id, after, each));
+            let pages = tenant.partitions().map(|id| self.page_of(id, after, each));
             let (merged, has_more) = merge_clients(try_join_all(pages).await?, each);
             found.extend(merged);
             if !has_more {
@@ -76,34 +51,30 @@ impl Inbox {
     }
 
     /// The same for one of the tenant's [partitions](TenantId::partitions).
-    pub async fn clients_of(
-        &self,
+    pub async fn page_of(
+        self,
         partition: TenantId,
         after: Option<&ClientId>,
         max: usize,
     ) -> Result<Vec<StoredClient>, ReadError> {
         let id_len_max = u16::try_from(CLIENT_ID_LEN_MAX).unwrap_or(u16::MAX);
         let walk = ClientWalk::new(partition, after.map(ClientId::as_bytes), id_len_max, max);
-        self.inner
-            .store
-            .read_in_steps(partition, Freshness::Seen, walk)
-            .await
+        let store = &self.inbox.inner.store;
+        store.read_in_steps(partition, Freshness::Seen, walk).await
     }
 
     /// The next subscriptions of a client's stored session after the filter `after`, shorter ones first; at most `max`.
     /// `None`: it has no stored session. Who owns the session does not matter. It reads on another thread.
-    pub async fn stored_subscriptions(
-        &self,
+    pub async fn subscriptions(
+        self,
         tenant: TenantId,
         client: &ClientId,
         after: Option<&str>,
         max: usize,
     ) -> Result<Option<Vec<StoredSubscription>>, ReadError> {
         let tenant = tenant.partition_of(client.as_bytes());
-        if self.is_remote(tenant) {
-            return self
-                .query_stored_subscriptions(tenant, client, after, max)
-                .await;
+        if self.inbox.is_remote(tenant) {
+            return self.query_subscriptions(tenant, client, after, max).await;
         }
         let (client, after) = (client.clone(), after.map(str::to_owned));
         let step = move |rows: &dyn Rows, _: &mut StepBudget| {
@@ -115,11 +86,11 @@ impl Inbox {
             let found = query::subscriptions(rows, tenant, row.prefix(client), after, max);
             Ok(ControlFlow::Break(Some(found?)))
         };
-        self.inner.store.walk(tenant, step).await
+        self.inbox.inner.store.walk(tenant, step).await
     }
 
-    async fn query_stored_subscriptions(
-        &self,
+    async fn query_subscriptions(
+        self,
         tenant: TenantId,
         client: &ClientId,
         after: Option<&str>,
@@ -128,7 +99,9 @@ impl Inbox {
         let mut found: Vec<StoredSubscription> = Vec::new();
         loop {
             let last = found.last().map(|last| last.filter.to_string());
-            let page = self.query_subscriptions(tenant, client, last.as_deref().or(after));
+            let page = self
+                .inbox
+                .query_subscriptions(tenant, client, last.as_deref().or(after));
             let Some((_, page)) = page.await? else {
                 return Ok(None);
             };
@@ -141,22 +114,9 @@ impl Inbox {
         }
     }
 
-    /// The will of a client's open connection, also on a node without a replica.
-    pub async fn armed_will(
-        &self,
-        tenant: TenantId,
-        client: &ClientId,
-    ) -> Result<Option<ArmedWill>, ReadError> {
-        let client = client.as_bytes();
-        let partition = tenant.partition_of(client);
-        let lookup = || Lookup::Wills { client }.encode();
-        let read = |rows: &dyn Rows| armed_will(rows, partition, client);
-        self.query(partition, lookup, read).await
-    }
-
     /// The stored sessions of those of these clients that have one, also on a node without a replica.
-    pub async fn query_clients(
-        &self,
+    pub async fn query(
+        self,
         tenant: TenantId,
         clients: &[ClientId],
     ) -> Result<Vec<StoredClient>, ReadError> {
@@ -173,22 +133,57 @@ impl Inbox {
                     Ok(())
                 };
                 let lookup = || Lookup::Clients(some.iter().map(name_at).collect()).encode();
-                self.query(partition, lookup, read).await?;
+                self.inbox.query(partition, lookup, read).await?;
             }
         }
         Ok(found)
     }
 
-    /// The stored session of a client, as far as this node has applied the log. Not if it is [remote](Self::is_remote).
-    pub fn client(
-        &self,
+    /// The stored session of a client, as far as this node has applied the log. Not if it is [remote](crate::Inbox::is_remote).
+    pub fn get(
+        self,
         tenant: TenantId,
         client: &ClientId,
     ) -> Result<Option<StoredClient>, ReadError> {
         let tenant = tenant.partition_of(client.as_bytes());
-        self.read(tenant, |rows| {
+        self.inbox.read(tenant, |rows| {
             stored_client(rows, tenant, client.as_bytes())
         })
+    }
+
+    /// The stored session that each client has now, including ended ones that still have rows. It
+    /// sees everything that was committed before the call. It reads in steps, on another thread.
+    pub async fn incarnations(
+        self,
+        tenant: TenantId,
+        clients: Vec<ClientId>,
+    ) -> Result<Vec<Option<SessionIncarnation>>, ReadError> {
+        if tenant.is_spread() || self.inbox.has_no_replicas() {
+            let rows = clients.iter().map(|client| {
+                let client = client.as_bytes();
+                self.inbox
+                    .session_row(tenant.partition_of(client), client, Freshness::Committed)
+            });
+            let rows = try_join_all(rows).await?.into_iter();
+            return Ok(rows
+                .map(|row| row.map(|row| SessionIncarnation(row.incarnation)))
+                .collect());
+        }
+        let shard = self.inbox.inner.store.catch_up(tenant).await?;
+        let mut found = Vec::with_capacity(clients.len());
+        let step = move |rows: &dyn Rows, budget: &mut StepBudget| {
+            while let Some(client) = clients.get(found.len()) {
+                if !budget.take_row() {
+                    return Ok(ControlFlow::Continue(()));
+                }
+                let row = query::session(rows, tenant, client.as_bytes())?;
+                found.push(row.map(|row| SessionIncarnation(row.incarnation)));
+            }
+            Ok(ControlFlow::Break(std::mem::take(&mut found)))
+        };
+        let found = self.inbox.inner.store.walk(tenant, step).await?;
+        // Fails if the replica was removed meanwhile. Its successor may not have all sessions yet.
+        shard.read(|_rows| Ok(found))
     }
 }
 

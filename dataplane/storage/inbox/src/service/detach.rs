@@ -1,16 +1,19 @@
 //! Connections leave their sessions.
 
-use super::abandoned::Abandoned;
+use tessera_mqtt::ClientId;
+use tessera_tenancy::TenantId;
+
+use super::abandoned::{Abandoned, Detaching};
 use super::owner::done;
 use super::{Inbox, key_of};
 use crate::attached::SessionRef;
 use crate::command::{Command, Fence};
 use crate::error::SessionError;
 use crate::held_level;
+use crate::owners::SessionKey;
 use crate::registration::Registration;
 use crate::reply::Reply;
-use crate::session::Ownership;
-use crate::session::{SessionKind, WillEnd};
+use crate::session::{Ownership, SessionKind, WillEnd};
 use crate::session_end::SessionEnd;
 
 impl Inbox {
@@ -145,5 +148,25 @@ impl Inbox {
             return Ok(());
         }
         done(&reply)
+    }
+
+    /// Whether the client has left this node with a normal DISCONNECT that the shard may not have yet. An attach of
+    /// another node would count as a takeover until then, and publish the will.
+    pub fn is_dropping_will(&self, tenant: TenantId, client: &ClientId) -> bool {
+        let key = SessionKey::new(tenant, client);
+        self.inner.unreported.end_of(&key) == Some(WillEnd::Dropped)
+    }
+
+    /// Notes how a connection has ended, if it has a will and still owns its session.
+    fn note_detaching(&self, session: &SessionRef, end: WillEnd) -> Option<Detaching<'_>> {
+        let will = session.will.filter(|_| self.is_owner(session))?;
+        let unreported = &self.inner.unreported;
+        Some(unreported.note_detaching(key_of(session), will, end))
+    }
+
+    /// The shard has a later attach than that of a connection that leaves. It may be an abandoned one of this node,
+    /// which was passed over because this connection was still there.
+    fn note_superseded(&self, session: &SessionRef) {
+        self.inner.unreported.note_abandoned(key_of(session), None);
     }
 }

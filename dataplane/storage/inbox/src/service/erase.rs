@@ -1,17 +1,13 @@
 //! Removes the data of deleted tenants in steps.
 
-use std::ops::ControlFlow;
-
 use futures_util::future::try_join_all;
-use tessera_mqtt::ClientId;
-use tessera_shard::{Freshness, ReadError, Rows, StepBudget};
-use tessera_store_base::{Erased, SessionIncarnation, has_rows, tenants_after};
+use tessera_shard::ReadError;
+use tessera_store_base::{Erased, has_rows, tenants_after};
 use tessera_tenancy::TenantId;
 
 use super::Inbox;
 use crate::command::Command;
 use crate::error::SessionError;
-use crate::query;
 use crate::reply::Reply;
 
 impl Inbox {
@@ -50,39 +46,5 @@ impl Inbox {
             tenants.extend(shard.read(|rows| tenants_after(rows, after, left))?);
         }
         Ok(tenants)
-    }
-
-    /// The stored session that each client has now, including ended ones that still have rows. It
-    /// sees everything that was committed before the call. It reads in steps, on another thread.
-    pub async fn incarnations(
-        &self,
-        tenant: TenantId,
-        clients: Vec<ClientId>,
-    ) -> Result<Vec<Option<SessionIncarnation>>, ReadError> {
-        if tenant.is_spread() || self.has_no_replicas() {
-            let rows = clients.iter().map(|client| {
-                let client = client.as_bytes();
-                self.session_row(tenant.partition_of(client), client, Freshness::Committed)
-            });
-            let rows = try_join_all(rows).await?.into_iter();
-            return Ok(rows
-                .map(|row| row.map(|row| SessionIncarnation(row.incarnation)))
-                .collect());
-        }
-        let shard = self.inner.store.catch_up(tenant).await?;
-        let mut found = Vec::with_capacity(clients.len());
-        let step = move |rows: &dyn Rows, budget: &mut StepBudget| {
-            while let Some(client) = clients.get(found.len()) {
-                if !budget.take_row() {
-                    return Ok(ControlFlow::Continue(()));
-                }
-                let row = query::session(rows, tenant, client.as_bytes())?;
-                found.push(row.map(|row| SessionIncarnation(row.incarnation)));
-            }
-            Ok(ControlFlow::Break(std::mem::take(&mut found)))
-        };
-        let found = self.inner.store.walk(tenant, step).await?;
-        // Fails if the replica was removed meanwhile. Its successor may not have all sessions yet.
-        shard.read(|_rows| Ok(found))
     }
 }

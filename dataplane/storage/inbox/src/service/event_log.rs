@@ -21,7 +21,7 @@ use crate::event_log::{
 use crate::owners::SessionKey;
 use crate::reply::Reply;
 
-/// The end of a connection on its way into the log. Give it to [`Inbox::finish_disconnect`].
+/// The end of a connection on its way into the log. Give it to [`EventLogs::finish_disconnect`].
 #[derive(Debug)]
 #[must_use]
 pub struct PendingDisconnect {
@@ -29,11 +29,17 @@ pub struct PendingDisconnect {
     proposal: Proposal,
 }
 
-impl Inbox {
+/// The event logs of tenants. See [`Inbox::event_log`].
+#[derive(Debug, Clone, Copy)]
+pub struct EventLogs<'a> {
+    pub(super) inbox: &'a Inbox,
+}
+
+impl EventLogs<'_> {
     /// Logs the end of a connection. Call it before the client's next connection may go on: whichever command comes
     /// first decides the cause.
     pub fn submit_disconnect(
-        &self,
+        self,
         session: &SessionRef,
         connection: LoggedConnection,
         end: ConnectionEnd,
@@ -45,46 +51,46 @@ impl Inbox {
         };
         PendingDisconnect {
             key: key_of(session),
-            proposal: self.submit_to_log(session.partition(), command),
+            proposal: self.submit(session.partition(), command),
         }
     }
 
-    /// Waits for the command. Call it after [`detach`](Self::detach).
-    pub async fn finish_disconnect(&self, PendingDisconnect { key, proposal }: PendingDisconnect) {
+    /// Waits for the command. Call it after [`detach`](crate::Inbox::detach).
+    pub async fn finish_disconnect(self, PendingDisconnect { key, proposal }: PendingDisconnect) {
         // In a cluster the removal of the registration logs an end that is missing. A single node has no such command.
-        if reply_to(proposal).await != Ok(Reply::Done) && self.inner.nodes.is_none() {
-            self.note_abandoned(key, None);
+        if reply_to(proposal).await != Ok(Reply::Done) && self.inbox.inner.nodes.is_none() {
+            self.inbox.inner.unreported.note_abandoned(key, None);
         }
     }
 
     /// Adds an event that is about no client. The tenant's log begins with `bounds`, if it has none.
-    pub async fn log_note(
-        &self,
+    pub async fn add_note(
+        self,
         tenant: TenantId,
         bounds: LogBounds,
         note: Note,
     ) -> Result<(), SessionError> {
-        self.change_log(tenant, LogCommand::Note(bounds, note))
-            .await
+        self.change(tenant, LogCommand::Note(bounds, note)).await
     }
 
     /// Searches the log for the events that `pick` takes. It sees all that was committed before the call, and reads in
     /// steps, on another thread.
-    pub async fn logged_events<T: Send + 'static>(
-        &self,
+    pub async fn search<T: Send + 'static>(
+        self,
         tenant: TenantId,
         search: EventSearch,
         pick: impl Fn(LoggedEvent) -> Option<T> + Send + 'static,
     ) -> Result<FoundEvents<T>, ReadError> {
-        self.inner.store.until_replica_is_current(tenant).await?;
+        let store = &self.inbox.inner.store;
+        store.until_replica_is_current(tenant).await?;
         let mut walk = EventWalk::new(tenant, search, pick);
         let step = move |rows: &dyn Rows, budget: &mut StepBudget| walk.step(rows, budget);
-        self.inner.store.walk(tenant, step).await
+        store.walk(tenant, step).await
     }
 
     /// The next events after a reader's cursor, as far as this node has applied the log: at most `max`.
     pub fn next_events(
-        &self,
+        self,
         tenant: TenantId,
         after: EventCursor,
         max: u32,
@@ -95,7 +101,7 @@ impl Inbox {
             limit: usize::try_from(max).unwrap_or(usize::MAX),
         };
         let mut walk = EventWalk::new(tenant, search, Some);
-        self.inner.store.read_replica(tenant, |rows| {
+        self.inbox.inner.store.read_replica(tenant, |rows| {
             loop {
                 if let ControlFlow::Break(found) = walk.step(rows, &mut StepBudget::of_rows(max))? {
                     return Ok(found);
@@ -106,83 +112,80 @@ impl Inbox {
 
     /// The position before the first event of a time of the stores, or of a later one. `None`: such an event may have
     /// left the log.
-    pub async fn log_cursor_at(
-        &self,
+    pub async fn cursor_at(
+        self,
         tenant: TenantId,
         at_ms: u64,
     ) -> Result<Option<EventCursor>, ReadError> {
-        self.inner.store.until_replica_is_current(tenant).await?;
-        self.inner
-            .store
-            .read_replica(tenant, |rows| query::cursor_at(rows, tenant, at_ms))
+        let store = &self.inbox.inner.store;
+        store.until_replica_is_current(tenant).await?;
+        store.read_replica(tenant, |rows| query::cursor_at(rows, tenant, at_ms))
     }
 
     /// When a client was last seen. It sees all that was committed before the call.
     pub async fn last_seen(
-        &self,
+        self,
         tenant: TenantId,
         client: &[u8],
     ) -> Result<Option<SeenClient>, ReadError> {
-        self.inner.store.until_replica_is_current(tenant).await?;
-        self.inner
-            .store
-            .read_replica(tenant, |rows| query::last_seen(rows, tenant, client))
+        let store = &self.inbox.inner.store;
+        store.until_replica_is_current(tenant).await?;
+        store.read_replica(tenant, |rows| query::last_seen(rows, tenant, client))
     }
 
     /// The same for the clients after one, or only for those that are online or not. It reads in steps, on another thread.
     pub async fn last_seen_page(
-        &self,
+        self,
         tenant: TenantId,
         after: Option<String>,
         online: Option<bool>,
         limit: usize,
     ) -> Result<SeenPage, ReadError> {
-        self.inner.store.until_replica_is_current(tenant).await?;
+        let store = &self.inbox.inner.store;
+        store.until_replica_is_current(tenant).await?;
         let mut walk = SeenWalk::new(tenant, after, online, limit);
         let step = move |rows: &dyn Rows, budget: &mut StepBudget| walk.step(rows, budget);
-        self.inner.store.walk(tenant, step).await
+        store.walk(tenant, step).await
     }
 
     /// The tenant's log, as far as this node has applied the commands.
-    pub fn log_state(&self, tenant: TenantId) -> Result<Option<LogState>, ReadError> {
-        self.inner
-            .store
-            .read_replica(tenant, |rows| query::state(rows, tenant))
+    pub fn state(self, tenant: TenantId) -> Result<Option<LogState>, ReadError> {
+        let store = &self.inbox.inner.store;
+        store.read_replica(tenant, |rows| query::state(rows, tenant))
     }
 
     /// The same with all that was committed before the call.
-    pub async fn current_log_state(&self, tenant: TenantId) -> Result<Option<LogState>, ReadError> {
-        self.inner.store.until_replica_is_current(tenant).await?;
-        self.log_state(tenant)
+    pub async fn current_state(self, tenant: TenantId) -> Result<Option<LogState>, ReadError> {
+        let store = &self.inbox.inner.store;
+        store.until_replica_is_current(tenant).await?;
+        self.state(tenant)
     }
 
     /// Whether the tenant's log is open, as far as this node has applied the commands.
-    pub fn has_open_log(&self, tenant: TenantId) -> bool {
-        let head = self
-            .inner
-            .store
-            .read_replica(tenant, |rows| query::open_head(rows, tenant));
+    pub fn is_open(self, tenant: TenantId) -> bool {
+        let store = &self.inbox.inner.store;
+        let head = store.read_replica(tenant, |rows| query::open_head(rows, tenant));
         head.is_ok_and(|head| head.is_some())
     }
 
     /// The same for the log that gets the events of a session. `None`: only a query could tell.
-    pub fn has_open_log_for(&self, session: &SessionRef) -> Option<bool> {
-        (!self.is_remote(session.tenant)).then(|| self.has_open_log(session.partition()))
+    pub fn is_open_for(self, session: &SessionRef) -> Option<bool> {
+        (!self.inbox.is_remote(session.tenant)).then(|| self.is_open(session.partition()))
     }
 
     /// The events up to here have reached the subscribers of their topics.
     pub async fn note_published(
-        &self,
+        self,
         tenant: TenantId,
         until: EventCursor,
     ) -> Result<(), SessionError> {
-        self.change_log(tenant, LogCommand::Published(until)).await
+        self.change(tenant, LogCommand::Published(until)).await
     }
 
     /// Moves the next events after `published` from the log of a partition to that of its tenant, which begins with `bounds` if
     /// there is none. Only on a node with a replica of the partition.
-    pub async fn forward_events(
-        &self,
+    pub async fn forward(
+        self,
         partition: TenantId,
         published: EventCursor,
         bounds: LogBounds,
@@ -196,14 +199,14 @@ impl Inbox {
             return Ok(());
         };
         let import = LogCommand::Import(bounds, from, found.events);
-        self.change_log(partition.whole(), import).await?;
+        self.change(partition.whole(), import).await?;
         self.note_published(partition, found.next).await
     }
 
     /// Sets the cursor of a reader. [`EventCursor::START`] stands for a reader without one, so it adds and removes
     /// readers too. [`SessionError::Stale`]: the cursor is not as `expected`, or `to` belongs to another log.
-    pub async fn set_log_cursor(
-        &self,
+    pub async fn set_cursor(
+        self,
         tenant: TenantId,
         reader: ObjectId,
         expected: Option<EventCursor>,
@@ -214,63 +217,53 @@ impl Inbox {
             expected,
             to,
         };
-        self.change_log(tenant, command).await
+        self.change(tenant, command).await
     }
 
     /// Sets the bounds of the log, and removes some rows. Call it again while [`LogState::trim_due_ms`] has come.
-    pub async fn trim_log(&self, tenant: TenantId, bounds: LogBounds) -> Result<(), SessionError> {
-        self.change_log(tenant, LogCommand::Trim(bounds)).await
+    pub async fn trim(self, tenant: TenantId, bounds: LogBounds) -> Result<(), SessionError> {
+        self.change(tenant, LogCommand::Trim(bounds)).await
     }
 
-    /// Closes the log. [`trim_log`](Self::trim_log) then removes its rows. The command is submitted by the call, so the
+    /// Closes the log. [`trim`](Self::trim) then removes its rows. The command is submitted by the call, so the
     /// future may be dropped.
-    pub fn close_log(
-        &self,
-        tenant: TenantId,
-    ) -> impl Future<Output = Result<(), SessionError>> + use<> {
+    pub fn close(self, tenant: TenantId) -> impl Future<Output = Result<(), SessionError>> + use<> {
         if !tenant.is_partition() {
             // A partition whose command is lost closes its log when nobody has used it for a while.
             for partition in tenant.with_partitions().skip(1) {
-                drop(self.submit_to_log(partition, LogCommand::Close));
+                drop(self.submit(partition, LogCommand::Close));
             }
         }
-        let proposal = self.submit_to_log(tenant, LogCommand::Close);
+        let proposal = self.submit(tenant, LogCommand::Close);
         async move { done(&reply_to(proposal).await?) }
     }
 
     /// Notes when to look at a tenant's log again. A commit that changes a log makes it due at once.
-    pub fn note_log_due(&self, tenant: TenantId, due_ms: u64) {
-        self.inner.logs_due.note(tenant, due_ms);
+    pub fn note_due(self, tenant: TenantId, due_ms: u64) {
+        self.inbox.inner.logs_due.note(tenant, due_ms);
     }
 
     /// Takes the tenants whose logs are due by `now_ms`, the oldest time first.
-    pub fn take_due_logs(&self, now_ms: u64) -> Vec<TenantId> {
-        self.inner.logs_due.take(now_ms)
+    pub fn take_due(self, now_ms: u64) -> Vec<TenantId> {
+        self.inbox.inner.logs_due.take(now_ms)
     }
 
     /// When the first log is due.
-    pub fn next_log_due(&self) -> Option<u64> {
-        self.inner.logs_due.first()
+    pub fn next_due(self) -> Option<u64> {
+        self.inbox.inner.logs_due.first()
     }
 
-    /// Waits until [`next_log_due`](Self::next_log_due) is earlier than before. For one waiter. Cancel safe.
-    pub async fn next_log_due_changed(&self) {
-        self.inner.logs_due.first_changed().await;
+    /// Waits until [`next_due`](Self::next_due) is earlier than before. For one waiter. Cancel safe.
+    pub async fn next_due_changed(self) {
+        self.inbox.inner.logs_due.first_changed().await;
     }
 
-    async fn change_log(
-        &self,
-        tenant: TenantId,
-        command: LogCommand<'_>,
-    ) -> Result<(), SessionError> {
-        done(&reply_to(self.submit_to_log(tenant, command)).await?)
+    async fn change(self, tenant: TenantId, command: LogCommand<'_>) -> Result<(), SessionError> {
+        done(&reply_to(self.submit(tenant, command)).await?)
     }
 
-    fn submit_to_log(&self, tenant: TenantId, command: LogCommand<'_>) -> Proposal {
-        let command = Command::Log(Box::new(command));
-        self.inner
-            .store
-            .submit(tenant, Vec::new(), (&command).into())
+    fn submit(self, tenant: TenantId, command: LogCommand<'_>) -> Proposal {
+        self.inbox.submit(tenant, &Command::Log(Box::new(command)))
     }
 }
 

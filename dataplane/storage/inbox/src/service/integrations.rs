@@ -14,10 +14,16 @@ use crate::integration::{StoredIntegration, is_consumer, next_integration};
 use crate::lookup::Lookup;
 use crate::reply::Reply;
 
-impl Inbox {
+/// The sessions and queues of integrations. See [`Inbox::integrations`].
+#[derive(Debug, Clone, Copy)]
+pub struct Integrations<'a> {
+    pub(super) inbox: &'a Inbox,
+}
+
+impl Integrations<'_> {
     /// The new owner of an integration's session must call this before its first acknowledgement, and
     /// [`note_unsent`](Self::note_unsent) after each fetch.
-    pub fn begin_settling(&self, attached: &Attached) {
+    pub fn begin_settling(self, attached: &Attached) {
         if let Ok(progress) = attached.session.progress()
             && is_consumer(attached.session.client.as_bytes())
         {
@@ -27,7 +33,7 @@ impl Inbox {
 
     /// Of the fetch that began at `from`, the consumer will not get these sequence numbers. They are in order.
     pub fn note_unsent(
-        &self,
+        self,
         session: &SessionRef,
         from: u64,
         unsent: impl Iterator<Item = Range<u64>>,
@@ -40,50 +46,49 @@ impl Inbox {
     /// Adds messages that no queue has counted to the drops of an integration. `partition` is that of one of its sessions. It
     /// needs level 6.
     pub async fn count_dropped(
-        &self,
+        self,
         partition: TenantId,
         integration: ObjectId,
         count: u64,
     ) -> Result<(), ProposeError> {
         let command = Command::Integration(IntegrationCommand::CountDropped(integration, count));
-        self.propose(partition, command).await.map(drop)
+        self.inbox.propose(partition, command).await.map(drop)
     }
 
     /// What was committed for an integration before the call, in all partitions. It needs level 5.
-    pub async fn integration(
-        &self,
+    pub async fn get(
+        self,
         tenant: TenantId,
         integration: ObjectId,
     ) -> Result<StoredIntegration, ReadError> {
+        let store = &self.inbox.inner.store;
         let partitions = tenant.partitions().map(|id| {
             let query = move || Lookup::Integration(integration).encode();
             let read = move |rows: &dyn Rows| StoredIntegration::read(rows, id, integration);
-            self.inner
-                .store
-                .query(id, Freshness::Committed, query, read)
+            store.query(id, Freshness::Committed, query, read)
         });
         let parts = try_join_all(partitions).await?.into_iter();
         Ok(parts.fold(StoredIntegration::default(), StoredIntegration::merged))
     }
 
     /// The next integration in this node's replica of a tenant or partition, with its credential if that is known there.
-    pub fn next_integration(
-        &self,
+    pub fn next_after(
+        self,
         partition: TenantId,
         after: Option<ObjectId>,
     ) -> Result<Option<(ObjectId, Option<PrincipalId>)>, ReadError> {
         let read = |rows: &dyn Rows| next_integration(rows, partition, after);
-        self.inner.store.read_replica(partition, read)
+        self.inbox.inner.store.read_replica(partition, read)
     }
 
-    /// Makes a tenant or partition [due](Self::until_integrations_due) at this time, or when this node leads it afterwards.
-    pub fn recheck_integrations(&self, partition: TenantId, due_ms: u64) {
-        self.inner.due.note(partition, due_ms);
+    /// Makes a tenant or partition [due](Self::until_due) at this time, or when this node leads it afterwards.
+    pub fn recheck(self, partition: TenantId, due_ms: u64) {
+        self.inbox.inner.due.note(partition, due_ms);
     }
 
     /// Waits for tenants or partitions that this node leads, and whose integrations may have been deleted. For one waiter.
-    pub async fn until_integrations_due(&self) -> Vec<TenantId> {
-        let due = &self.inner.integrations_due;
+    pub async fn until_due(self) -> Vec<TenantId> {
+        let due = &self.inbox.inner.integrations_due;
         while due.first().is_none() {
             due.first_changed().await;
         }
@@ -92,14 +97,14 @@ impl Inbox {
 
     /// Ends the sessions and shared queues that an integration has in a tenant or partition. `false`: not all, because one still
     /// has a connection.
-    pub async fn remove_integration(
-        &self,
+    pub async fn remove(
+        self,
         partition: TenantId,
         integration: ObjectId,
     ) -> Result<bool, SessionError> {
         loop {
             let command = Command::Integration(IntegrationCommand::Remove(integration));
-            let reply = self.propose(partition, command).await?;
+            let reply = self.inbox.propose(partition, command).await?;
             if reply != Reply::More {
                 return Ok(reply == Reply::Done);
             }

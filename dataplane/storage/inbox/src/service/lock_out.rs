@@ -18,59 +18,66 @@ const RECHECK_PAUSE_MS: u64 = 600_000;
 /// The same after a change of the clock, which a passing error of the configuration may have caused.
 const FIRST_RECHECK_PAUSE_MS: u64 = 10_000;
 
-impl Inbox {
+/// The tenants whose devices cannot connect. See [`Inbox::lock_outs`].
+#[derive(Debug, Clone, Copy)]
+pub struct LockOuts<'a> {
+    pub(super) inbox: &'a Inbox,
+}
+
+impl LockOuts<'_> {
     /// Says how to find out whether a tenant is locked out. Until then none is. The first call counts.
     pub fn pause_expiry_while(
-        &self,
+        self,
         is_locked_out: impl Fn(TenantId) -> bool + Send + Sync + 'static,
     ) {
-        self.inner
-            .is_locked_out
-            .get_or_init(|| Box::new(is_locked_out));
+        let source = &self.inbox.inner.is_locked_out;
+        source.get_or_init(|| Box::new(is_locked_out));
     }
 
     /// A lock-out of the tenant has begun or ended. It does not wait.
-    pub fn note_lock_out_changed(&self, tenant: TenantId) {
+    pub fn note_changed(self, tenant: TenantId) {
         let command = command_for(self.is_locked_out(tenant));
         for partition in tenant.partitions() {
-            self.inner.due.note(partition, 0);
-            if self.can_pause_expiry() && self.leads_tenant(partition) {
-                drop(self.submit(partition, &command));
+            self.inbox.inner.due.note(partition, 0);
+            if self.can_pause_expiry() && self.inbox.leads_tenant(partition) {
+                drop(self.inbox.submit(partition, &command));
             }
         }
     }
 
     /// Pauses or resumes the clock of a tenant or partition, if it differs from the configuration.
-    pub(super) async fn reconcile_expiry_clock(
-        &self,
+    pub(super) async fn reconcile_clock(
+        self,
         partition: TenantId,
         now_ms: u64,
     ) -> Result<(), SessionError> {
         let Some(clock) = self
+            .inbox
             .shard(partition)
             .read(|rows| expiry_clock(rows, partition))?
         else {
             return Ok(());
         };
         let is_locked_out = self.is_locked_out(partition.whole());
+        let due = &self.inbox.inner.due;
         if is_locked_out || clock.is_paused() {
             let pause_ms = match is_locked_out == clock.is_paused() {
                 true => RECHECK_PAUSE_MS,
                 false => FIRST_RECHECK_PAUSE_MS,
             };
-            self.inner
-                .due
-                .note(partition, now_ms.saturating_add(pause_ms));
+            due.note(partition, now_ms.saturating_add(pause_ms));
         }
         if is_locked_out != clock.is_paused() && self.can_pause_expiry() {
-            self.propose(partition, command_for(is_locked_out)).await?;
+            self.inbox
+                .propose(partition, command_for(is_locked_out))
+                .await?;
         }
         Ok(())
     }
 
     /// Whether the leader has yet to pause or resume the clock of a tenant or partition.
-    pub(super) fn is_expiry_clock_outdated(
-        &self,
+    pub(super) fn is_clock_outdated(
+        self,
         rows: &dyn Rows,
         partition: TenantId,
     ) -> Result<bool, RowError> {
@@ -78,12 +85,13 @@ impl Inbox {
         Ok(clock.is_some_and(|clock| clock.is_paused() != self.is_locked_out(partition.whole())))
     }
 
-    fn is_locked_out(&self, tenant: TenantId) -> bool {
-        self.inner.is_locked_out.get().is_some_and(|is| is(tenant))
+    fn is_locked_out(self, tenant: TenantId) -> bool {
+        let source = &self.inbox.inner.is_locked_out;
+        source.get().is_some_and(|is| is(tenant))
     }
 
-    fn can_pause_expiry(&self) -> bool {
-        held_level::pauses_expiry(self.level())
+    fn can_pause_expiry(self) -> bool {
+        held_level::pauses_expiry(self.inbox.level())
     }
 }
 

@@ -4,19 +4,17 @@
 use std::sync::Arc;
 
 use bytes::Bytes;
-use futures_util::future::join_all;
 use tessera_shard::{Engine, KeyRange, Layout, OpenError, StoreKind, Watcher};
 use tessera_tenancy::TenantId;
 use tokio::sync::watch;
-use tokio::task::JoinSet;
 
 use super::{Inbox, Memory};
 use crate::directories::Directories;
 use crate::locator::ClientLocator;
-use crate::notice::{Notice, shared_queue_subject};
-use crate::owners::{Owners, SessionKey};
+use crate::notice::Notice;
+use crate::owners::Owners;
 use crate::registration::Nodes;
-use crate::shared_members::{QueueWatch, SharedMembers};
+use crate::shared_members::SharedMembers;
 use crate::wake::{wake_all, wake_readers};
 
 /// Takes the notices for this node.
@@ -55,30 +53,6 @@ impl Inbox {
         let (store, directories) = (&self.inner.store, &self.inner.directories);
         self.is_remote(tenant)
             .then(|| ClientLocator::new(tenant, store.clone(), Arc::clone(directories)))
-    }
-
-    /// Asks for the notices of a shared queue, unless a replica wakes its members. A message may be stored without a notice
-    /// until that is in force, so the members are notified then.
-    pub(super) fn watch_shared_queue(&self, share: &SessionKey) -> Option<QueueWatch> {
-        let (tenant, share) = (share.tenant(), share.clone());
-        if !self.is_remote(tenant) {
-            return None;
-        }
-        let (store, members) = (
-            self.inner.store.clone(),
-            Arc::clone(&self.inner.shared_members),
-        );
-        let mut task = JoinSet::new();
-        task.spawn(async move {
-            let interest = store.declare_interest(shared_queue_subject(tenant, share.client()));
-            join_all(tenant.partitions().map(async |id| {
-                store.until_in_force(id, &interest).await;
-                members.notify(&share, id.partition());
-            }))
-            .await;
-            interest
-        });
-        Some(task)
     }
 }
 

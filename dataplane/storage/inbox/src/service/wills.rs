@@ -1,5 +1,6 @@
-//! Wills that are due. The front end publishes them.
+//! Stored wills. The front end publishes those that are due.
 
+use tessera_mqtt::ClientId;
 use tessera_shard::{ReadError, Rows};
 use tessera_tenancy::TenantId;
 
@@ -11,33 +12,40 @@ use crate::error::SessionError;
 use crate::held_level;
 use crate::lookup::Lookup;
 use crate::reply::Reply;
-use crate::scan::{due_wills, earlier_wills, first_will_due};
-use crate::will::DueWill;
+use crate::scan::{armed_will, due_wills, earlier_wills, first_will_due};
+use crate::will::{ArmedWill, DueWill};
 
-impl Inbox {
+/// The stored wills of clients. See [`Inbox::wills`].
+#[derive(Debug, Clone, Copy)]
+pub struct Wills<'a> {
+    pub(super) inbox: &'a Inbox,
+}
+
+impl Wills<'_> {
     /// When the first will is due, in Unix milliseconds. The time may be too early, but never too
     /// late.
-    pub fn next_will_due(&self) -> Option<u64> {
-        self.inner.wills_due.first()
+    pub fn next_due(self) -> Option<u64> {
+        self.inbox.inner.wills_due.first()
     }
 
-    /// Waits until [`next_will_due`](Self::next_will_due) is earlier than before. For one waiter.
+    /// Waits until [`next_due`](Self::next_due) is earlier than before. For one waiter.
     /// Cancel safe.
-    pub async fn next_will_due_changed(&self) {
-        self.inner.wills_due.first_changed().await;
+    pub async fn next_due_changed(self) {
+        self.inbox.inner.wills_due.first_changed().await;
     }
 
     /// Takes the tenants and partitions with wills that are due by `now_ms`, the oldest time first. The caller
-    /// must publish their wills, then call [`note_next_will`](Self::note_next_will).
-    pub fn take_tenants_with_wills(&self, now_ms: u64) -> Vec<TenantId> {
-        self.take_led(&self.inner.wills_due, now_ms, first_will_due)
+    /// must publish their wills, then call [`note_next`](Self::note_next).
+    pub fn take_tenants(self, now_ms: u64) -> Vec<TenantId> {
+        self.inbox
+            .take_led(&self.inbox.inner.wills_due, now_ms, first_will_due)
     }
 
     /// Whether the tenant has wills to publish now, as far as the replicas of this node show.
-    pub fn has_due_wills(&self, tenant: TenantId, now_ms: u64) -> bool {
+    pub fn has_due(self, tenant: TenantId, now_ms: u64) -> bool {
+        let store = &self.inbox.inner.store;
         let first_due = |id| {
-            self.inner
-                .store
+            store
                 .read_replica(id, |rows| first_will_due(rows, id))
                 .ok()?
         };
@@ -49,17 +57,17 @@ impl Inbox {
 
     /// The tenant's wills that are due, the oldest time first; at most `max`. It returns no will
     /// that any node removed before the call.
-    pub async fn due_wills(
-        &self,
+    pub async fn due(
+        self,
         tenant: TenantId,
         now_ms: u64,
         max: usize,
     ) -> Result<Vec<DueWill>, ReadError> {
-        let shard = self.shard(tenant);
-        if self.inner.nodes.is_some() {
+        let shard = self.inbox.shard(tenant);
+        if self.inbox.inner.nodes.is_some() {
             shard.read_linearizable(|_rows| Ok(())).await?;
         }
-        if !self.leads(&shard) {
+        if !self.inbox.leads(&shard) {
             return Ok(Vec::new());
         }
         shard.read(|rows| due_wills(rows, tenant, now_ms, max))
@@ -67,18 +75,32 @@ impl Inbox {
 
     /// Wills of the client's earlier connections that still have to be published. They are due: the
     /// client has come back, and this did not cancel them.
-    pub async fn earlier_wills(&self, session: &SessionRef) -> Result<Vec<DueWill>, ReadError> {
+    pub async fn earlier(self, session: &SessionRef) -> Result<Vec<DueWill>, ReadError> {
         let (tenant, client) = (session.partition(), session.client.as_bytes());
         let lookup = || Lookup::Wills { client }.encode();
         let read = |rows: &dyn Rows| earlier_wills(rows, tenant, client);
-        self.query(tenant, lookup, read).await
+        self.inbox.query(tenant, lookup, read).await
+    }
+
+    /// The will of a client's open connection, also on a node without a replica.
+    pub async fn armed(
+        self,
+        tenant: TenantId,
+        client: &ClientId,
+    ) -> Result<Option<ArmedWill>, ReadError> {
+        let client = client.as_bytes();
+        let partition = tenant.partition_of(client);
+        let lookup = || Lookup::Wills { client }.encode();
+        let read = |rows: &dyn Rows| armed_will(rows, partition, client);
+        self.inbox.query(partition, lookup, read).await
     }
 
     /// Notes when the tenant's next will is due, but not before `earliest_ms`.
-    pub fn note_next_will(&self, tenant: TenantId, earliest_ms: u64) -> Result<(), ReadError> {
-        let shard = self.shard(tenant);
+    pub fn note_next(self, tenant: TenantId, earliest_ms: u64) -> Result<(), ReadError> {
+        let shard = self.inbox.shard(tenant);
+        let wills_due = &self.inbox.inner.wills_due;
         if let Some(due_ms) = shard.read(|rows| first_will_due(rows, tenant))? {
-            self.inner.wills_due.note(tenant, due_ms.max(earliest_ms));
+            wills_due.note(tenant, due_ms.max(earliest_ms));
         }
         Ok(())
     }
@@ -87,13 +109,14 @@ impl Inbox {
     ///
     /// A CONNECT that came in time may still be on its way to the shard. If it cancelled a will that some receivers have
     /// already, the new connection would not wait for the others.
-    pub async fn claim_will(&self, will: &DueWill) -> Result<bool, SessionError> {
-        if !will.is_cancellable || !held_level::holds_wills(self.level()) {
+    pub async fn claim(self, will: &DueWill) -> Result<bool, SessionError> {
+        if !will.is_cancellable || !held_level::holds_wills(self.inbox.level()) {
             return Ok(true);
         }
         let (client, number) = (will.client.as_bytes(), will.number.0);
         let claim = Command::ClaimWill { client, number };
         let reply = self
+            .inbox
             .propose(will.tenant.partition_of(client), claim)
             .await?;
         if reply == Reply::Unknown {
@@ -103,16 +126,13 @@ impl Inbox {
     }
 
     /// Removes a will: every receiver has it, or the policy does not allow it.
-    pub async fn forget_will(&self, will: &DueWill) -> Result<(), SessionError> {
+    pub async fn forget(self, will: &DueWill) -> Result<(), SessionError> {
         let client = will.client.as_bytes();
         let command = Command::ForgetWill {
             client,
             number: will.number.0,
         };
-        done(
-            &self
-                .propose(will.tenant.partition_of(client), command)
-                .await?,
-        )
+        let partition = will.tenant.partition_of(client);
+        done(&self.inbox.propose(partition, command).await?)
     }
 }

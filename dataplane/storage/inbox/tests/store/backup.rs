@@ -21,18 +21,18 @@ async fn a_backup_has_one_moment_all_subscriptions_and_the_wills() {
         .await;
     node.insert(connection.session(), "before").await;
 
-    let (mut pages, figures) = inbox.export(from).await.unwrap();
+    let (mut pages, figures) = inbox.backups().export(from).await.unwrap();
     while let Some(page) = pages[0].next_page().await.unwrap() {
         node.insert(connection.session(), "after").await;
-        inbox.load(to, &page).await.unwrap();
+        inbox.backups().load(to, &page).await.unwrap();
     }
-    inbox.finish_load(to).await.unwrap();
+    inbox.backups().finish_load(to).await.unwrap();
     assert_eq!(inbox.figures(to).unwrap(), figures);
 
     let (mut routes, mut next) = (0, Some(RoutesCursor::default()));
     while let Some(cursor) = next {
         let sessions;
-        (sessions, next) = inbox.routes_needed(to, cursor).await.unwrap();
+        (sessions, next) = inbox.backups().routes_needed(to, cursor).await.unwrap();
         routes += sessions
             .iter()
             .map(|one| one.subscriptions.len())

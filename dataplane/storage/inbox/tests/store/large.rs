@@ -35,7 +35,7 @@ async fn read_queue(node: &Node, connection: &Connection) -> Vec<Bytes> {
 }
 
 async fn backup_of(node: &Node, whose: u8) -> Vec<Vec<u8>> {
-    let (mut pages, _) = node.inbox().export(tenant(whose)).await.unwrap();
+    let (mut pages, _) = node.inbox().backups().export(tenant(whose)).await.unwrap();
     let mut all = Vec::new();
     while let Some(page) = pages[0].next_page().await.unwrap() {
         all.push(page);
@@ -120,9 +120,9 @@ async fn a_large_message_is_restored_and_a_backup_without_all_its_parts_is_refus
     assert_eq!(check(&pages), Ok(true));
     assert_eq!(check(&pages[..pages.len() - 1]), Err(BadSessions::Blocks));
     for page in &pages {
-        node.inbox().load(tenant(2), page).await.unwrap();
+        node.inbox().backups().load(tenant(2), page).await.unwrap();
     }
-    node.inbox().finish_load(tenant(2)).await.unwrap();
+    node.inbox().backups().finish_load(tenant(2)).await.unwrap();
     assert!(read_queue(&node, &node.attach(tenant(2), "c", HOUR).await).await == [picture()]);
 }
 

@@ -134,11 +134,11 @@ impl Node {
 
     /// Payloads of the tenant's wills that are due, each forgotten.
     pub(crate) async fn due_wills(&self, whose: TenantId) -> Vec<String> {
-        let due = self.inbox().due_wills(whose, self.now_ms(), 10);
+        let due = self.inbox().wills().due(whose, self.now_ms(), 10);
         let due = due.await.unwrap();
         let mut payloads = Vec::new();
         for will in due {
-            self.inbox().forget_will(&will).await.unwrap();
+            self.inbox().wills().forget(&will).await.unwrap();
             payloads.push(String::from_utf8(will.message.payload.to_vec()).unwrap());
         }
         payloads
@@ -197,7 +197,7 @@ impl Node {
     pub(crate) async fn expire(&self) -> (usize, usize) {
         let mut sessions = 0;
         loop {
-            let expired = self.inbox().expire(self.now_ms()).await.unwrap();
+            let expired = self.inbox().upkeep().expire(self.now_ms()).await.unwrap();
             sessions += expired.sessions;
             if !expired.more {
                 return (sessions, self.remove_ended().await);
@@ -208,14 +208,14 @@ impl Node {
     /// Removes what ended sessions left: how many routes they had.
     pub(crate) async fn remove_ended(&self) -> usize {
         let (inbox, mut routes) = (self.inbox(), 0);
-        for tenant in inbox.take_tenants_with_ended(self.now_ms()) {
+        for tenant in inbox.ended().take_tenants(self.now_ms()) {
             loop {
-                let left = inbox.ended_sessions(tenant).await.unwrap();
+                let left = inbox.ended().sessions(tenant).await.unwrap();
                 if left.is_empty() {
                     break;
                 }
                 routes += left.iter().flat_map(EndedSession::filters).count();
-                inbox.remove_ended(&left).await.unwrap();
+                inbox.ended().remove(&left).await.unwrap();
             }
         }
         routes

@@ -45,7 +45,7 @@ async fn a_takeover_tells_the_former_owner_which_can_change_nothing_more() {
     );
     assert_eq!(node.payloads(&owner), ["m"]);
     assert_eq!(
-        inbox.has_room(tenant(1), &owner.session().client),
+        inbox.shares().has_room(tenant(1), &owner.session().client),
         Some(true)
     );
 }
@@ -137,8 +137,13 @@ async fn a_clean_start_leaves_the_former_session_to_be_removed() {
         assert_eq!((figures.subscriptions, figures.queue_messages), (0, 0));
         let inbox = node.inbox();
         let incarnation = old.session().incarnation;
-        assert!(inbox.is_being_removed(tenant(1), incarnation).unwrap());
-        let left = inbox.ended_sessions(tenant(1)).await.unwrap();
+        assert!(
+            inbox
+                .ended()
+                .is_being_removed(tenant(1), incarnation)
+                .unwrap()
+        );
+        let left = inbox.ended().sessions(tenant(1)).await.unwrap();
         let [left] = &left[..] else {
             panic!("{left:?}")
         };
@@ -146,7 +151,12 @@ async fn a_clean_start_leaves_the_former_session_to_be_removed() {
         assert_eq!(left.client(), Some(ClientId::clone(&old.session().client)));
         assert_eq!((left.tenant, left.incarnation), (tenant(1), incarnation));
         assert_eq!(node.remove_ended().await, 1);
-        assert!(!inbox.is_being_removed(tenant(1), incarnation).unwrap());
+        assert!(
+            !inbox
+                .ended()
+                .is_being_removed(tenant(1), incarnation)
+                .unwrap()
+        );
         node.inbox()
             .detach(new.session(), Some(0), WillEnd::Dropped)
             .await
@@ -183,10 +193,13 @@ async fn rows_of_a_large_ended_session_are_removed_after_a_restart_too() {
     subscribe_900(&node, old.session()).await;
     let new = node.connect(tenant(1), "c", HOUR, true).await;
     assert!(!new.attached.session_present);
-    let left = node.inbox().ended_sessions(tenant(1)).await.unwrap();
+    let left = node.inbox().ended().sessions(tenant(1)).await.unwrap();
     // The process ends between the routes of a step and its rows.
     node.restart().await;
-    assert_eq!(node.inbox().ended_sessions(tenant(1)).await.unwrap(), left);
+    assert_eq!(
+        node.inbox().ended().sessions(tenant(1)).await.unwrap(),
+        left
+    );
     assert_eq!(node.expire().await, (0, 900));
     let again = node.attach(tenant(1), "c", HOUR).await;
     assert!(again.attached.session_present && node.subscriptions(&again).await.is_empty());
@@ -234,6 +247,7 @@ async fn an_attach_that_is_given_up_leaves_no_owner() {
         tokio::task::yield_now().await;
         let held = node
             .inbox()
+            .shares()
             .has_room(tenant(1), &ClientId::try_from("c").unwrap());
         assert!(held.is_none());
     }
@@ -272,7 +286,7 @@ async fn whoever_ends_a_session_learns_why() {
     node.wait(1_000);
     let mut clients = Vec::new();
     loop {
-        let expired = node.inbox().expire(node.now_ms()).await.unwrap();
+        let expired = node.inbox().upkeep().expire(node.now_ms()).await.unwrap();
         clients.extend(expired.clients);
         if !expired.more {
             break;
@@ -288,7 +302,11 @@ async fn whoever_ends_a_session_learns_why() {
 async fn a_queue_for_shared_subscriptions_is_no_session_that_ends() {
     let node = Node::start().await;
     let member = node.attach(tenant(1), "c", TRANSIENT).await;
-    node.inbox().store_session(member.session()).await.unwrap();
+    node.inbox()
+        .shares()
+        .store_session(member.session())
+        .await
+        .unwrap();
     let next = node.attach(tenant(1), "c", TRANSIENT).await;
     assert_eq!(next.attached.ended, None);
 }
@@ -355,12 +373,12 @@ async fn messages_that_are_being_committed_take_room_although_the_queue_was_read
     let node = Node::start().await;
     let owner = node.attach(tenant(1), "c", HOUR).await;
     let (inbox, session) = (node.inbox(), owner.session());
-    let room = || inbox.has_room(tenant(1), &session.client);
+    let room = || inbox.shares().has_room(tenant(1), &session.client);
     let to_member = || Target {
         share: Some(SharedTarget {
             filter: filter("$share/group/t"),
             has_room: true,
-            reservation: inbox.reserve_room(tenant(1), &session.client),
+            reservation: inbox.shares().reserve_room(tenant(1), &session.client),
         }),
         ..target(session, Qos::AtLeastOnce)
     };

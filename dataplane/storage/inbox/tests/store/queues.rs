@@ -116,9 +116,8 @@ impl Owner for EagerReader {
     fn taken_over(&self) {}
 
     fn available(&self) {
-        let queued = self
-            .inbox
-            .queued(tenant(1), &ClientId::try_from("c").unwrap());
+        let queues = self.inbox.queues();
+        let queued = queues.len(tenant(1), &ClientId::try_from("c").unwrap());
         self.could_read.send_replace(queued.is_ok());
     }
 

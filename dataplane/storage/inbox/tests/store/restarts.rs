@@ -231,15 +231,15 @@ async fn a_will_outlives_the_process_of_its_connection_and_is_forgotten_for_good
         let attached = node.attach_with_will(tenant(1), "c", kind, "bye").await;
         assert!(attached.session().will.is_some());
         node.restart().await;
-        assert_eq!(node.inbox().next_will_due(), None, "not looked for yet");
+        assert_eq!(node.inbox().wills().next_due(), None, "not looked for yet");
         node.expire().await;
-        let due_ms = node.inbox().next_will_due().unwrap();
+        let due_ms = node.inbox().wills().next_due().unwrap();
         assert!(due_ms > node.now_ms(), "the client may be back");
         node.wait(due_ms - node.now_ms());
         assert_eq!(node.due_wills(tenant(1)).await, ["bye"], "{kind:?}");
         node.restart().await;
         node.expire().await;
-        assert_eq!(node.inbox().next_will_due(), None);
+        assert_eq!(node.inbox().wills().next_due(), None);
         let other = node.attach(tenant(1), "c", kind).await;
         assert_eq!(other.session().will, None);
     }
@@ -252,39 +252,42 @@ async fn a_waiting_will_is_announced() {
     let attached = node
         .attach_with_will(tenant(1), "c", SessionKind::Transient, "bye")
         .await;
-    let calls = inbox.next_will_due_changed();
+    let calls = inbox.wills().next_due_changed();
     inbox
         .detach(attached.session(), None, WillEnd::Published)
         .await
         .unwrap();
     calls.await;
-    assert_eq!(inbox.next_will_due(), Some(node.now_ms()));
+    assert_eq!(inbox.wills().next_due(), Some(node.now_ms()));
     assert_eq!(node.due_wills(tenant(2)).await, [""; 0]);
-    assert_eq!(inbox.take_tenants_with_wills(node.now_ms()), [tenant(1)]);
-    assert_eq!(inbox.next_will_due(), None, "it is the recipient's now");
-    inbox.note_next_will(tenant(1), node.now_ms() + 7).unwrap();
-    assert_eq!(inbox.next_will_due(), Some(node.now_ms() + 7));
+    assert_eq!(inbox.wills().take_tenants(node.now_ms()), [tenant(1)]);
+    assert_eq!(inbox.wills().next_due(), None, "it is the recipient's now");
+    let wills = inbox.wills();
+    wills.note_next(tenant(1), node.now_ms() + 7).unwrap();
+    assert_eq!(inbox.wills().next_due(), Some(node.now_ms() + 7));
     assert_eq!(node.due_wills(tenant(1)).await, ["bye"]);
-    inbox.note_next_will(tenant(1), 0).unwrap();
+    inbox.wills().note_next(tenant(1), 0).unwrap();
 }
 
 #[tokio::test(flavor = "multi_thread")]
 async fn a_lock_out_pauses_expiry_across_restarts_and_its_end_is_found_without_a_notice() {
     const MINUTE_MS: u64 = 60_000;
     let mut node = Node::start().await;
-    node.inbox().pause_expiry_while(|_| true);
+    node.inbox().lock_outs().pause_expiry_while(|_| true);
     let client = node.attach(tenant(1), "c", HOUR).await;
     node.inbox()
         .detach(client.session(), None, WillEnd::Dropped)
         .await
         .unwrap();
     node.wait(20 * MINUTE_MS);
-    node.inbox().note_lock_out_changed(tenant(1));
+    node.inbox().lock_outs().note_changed(tenant(1));
     assert_eq!(node.expire().await.0, 0);
     for is_locked_out in [true, false] {
         node.wait(1_000 * MINUTE_MS);
         node.restart().await;
-        node.inbox().pause_expiry_while(move |_| is_locked_out);
+        node.inbox()
+            .lock_outs()
+            .pause_expiry_while(move |_| is_locked_out);
         assert_eq!(node.expire().await.0, 0);
     }
     node.wait(39 * MINUTE_MS);

@@ -42,9 +42,12 @@ async fn a_member_that_stops_waiting_leaves_no_transfer_half_done() {
     node.subscribe(source.session(), SHARED).await;
     node.subscribe(member.session(), SHARED).await;
     let (inbox, shared) = (node.inbox(), filter(SHARED));
-    let _membership =
-        inbox.join_shared(tenant, &shared, Arc::clone(&member.calls) as Arc<dyn Owner>);
-    let take = || inbox.take_waiting(member.session(), &shared, 10, node.now_ms());
+    let shares = inbox.shares();
+    let _membership = shares.join(tenant, &shared, Arc::clone(&member.calls) as Arc<dyn Owner>);
+    let take = || {
+        let shares = inbox.shares();
+        shares.take_waiting(member.session(), &shared, 10, node.now_ms())
+    };
 
     let mut published = Vec::new();
     for turns in 0..4 {

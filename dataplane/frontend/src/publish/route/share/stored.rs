@@ -20,10 +20,10 @@ impl Members for Stored<'_> {
     fn has_room(&self, walk: &Walk<'_>, at: usize) -> Option<bool> {
         let client = &self.0.stored[at].client;
         let (inbox, tenant) = (&walk.state.inbox, walk.tenant.id);
-        let here = inbox.has_room(tenant, client);
+        let here = inbox.shares().has_room(tenant, client);
         here.or_else(|| {
             walk.elsewhere(client)?;
-            Some(match inbox.queued(tenant, client) {
+            Some(match inbox.queues().len(tenant, client) {
                 Ok(queued) => queued < u64::from(BUSY_AT),
                 // Without a replica, the length is known a moment later. The member keeps its turn until then.
                 Err(error) => error == ReadError::NoReplica,
@@ -37,6 +37,7 @@ impl Members for Stored<'_> {
         let reserve = || {
             walk.state
                 .inbox
+                .shares()
                 .reserve_room(walk.tenant.id, &group.stored[at].client)
         };
         let turn = SharedTarget {

@@ -1,13 +1,14 @@
 use std::pin::pin;
-use std::sync::Arc;
 
 use futures_util::FutureExt as _;
 use tessera_mqtt::{ClientId, Message, TopicName, Will};
 use tessera_shard::{Engine, EngineOptions};
-use tessera_tenancy::{ClusterId, Incarnation, NodeId, PrincipalId};
+use tessera_tenancy::{ClusterId, Incarnation, NodeId, PrincipalId, TenantId};
 
 use super::*;
+use crate::attached::SessionRef;
 use crate::event_log::AttachLog;
+use crate::service::key_of;
 use crate::session::{AttachRequest, LiveGrant, Owner, Ownership, SessionKind};
 
 const TENANT: TenantId = TenantId::from_bytes([1; 16]);
@@ -50,7 +51,7 @@ async fn attach_with_will(inbox: &Inbox) -> SessionRef {
 
 async fn waiting_wills(inbox: &Inbox) -> usize {
     let much_later_ms = 1_000 * START_MS;
-    let wills = inbox.due_wills(TENANT, much_later_ms, 10).await;
+    let wills = inbox.wills().due(TENANT, much_later_ms, 10).await;
     wills.unwrap().len()
 }
 
@@ -72,10 +73,11 @@ async fn a_scan_that_finds_a_client_whose_detach_fails_keeps_how_the_connection_
         // The detach has begun, and the scan waits behind an attach of the same client. Then both of these fail.
         assert!(inbox.inner.owners.remove(&key, ownership));
         let attaching = inbox.inner.client_locks.lock(&key).await.unwrap();
-        inbox.request_full_scan();
-        let mut scan = pin!(inbox.expire(START_MS));
+        inbox.upkeep().request_full_scan();
+        let mut scan = pin!(inbox.upkeep().expire(START_MS));
         assert!(scan.as_mut().now_or_never().is_none());
-        inbox.note_abandoned(key.clone(), Some(end));
+        let unreported = &inbox.inner.unreported;
+        unreported.note_abandoned(key.clone(), Some(end));
         drop(attaching);
         scan.await.unwrap();
         assert_eq!(waiting_wills(&inbox).await, due, "{end:?}");

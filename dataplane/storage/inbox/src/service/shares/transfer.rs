@@ -12,9 +12,7 @@ use tessera_tenancy::{PARTITIONS, Partition, TenantId};
 use tokio::sync::oneshot;
 use tokio::time::sleep;
 
-use super::Inbox;
-use super::owner::{done, refusal};
-use super::share::{half_of, shared_queue_key};
+use super::{half_of, shared_queue_key};
 use crate::attached::SessionRef;
 use crate::batch::{Delivery, Share};
 use crate::body::{Age, encode_large_body, encode_stamped_body};
@@ -26,6 +24,8 @@ use crate::partition::Transfer;
 use crate::query::{self, FetchBounds};
 use crate::queue::{Fetched, InsertOutcome, OverflowPolicy, QueueBounds, Queued};
 use crate::reply::Reply;
+use crate::service::Inbox;
+use crate::service::owner::{done, refusal};
 use crate::shared_members::Checking;
 
 /// Pause before a queue is tried again from which another node is transferring.
@@ -52,22 +52,29 @@ struct SharedQueue {
     name: Vec<u8>,
 }
 
-impl Inbox {
-    /// See [`take_waiting`](Self::take_waiting). It runs in a task of its own, because the member's connection may end or stall
+/// Brings messages from the shared queues of other partitions to a member.
+#[derive(Clone, Copy)]
+pub(super) struct Transfers<'a> {
+    pub(super) inbox: &'a Inbox,
+}
+
+impl Transfers<'_> {
+    /// See [`Shares::take_waiting`](crate::Shares::take_waiting). It runs in a task of its own, because the member's connection may end or stall
     /// at any moment. A transfer that stopped half way would keep its queue from all members until it is assigned again.
     pub(super) async fn take_from_partitions(
-        &self,
+        self,
         session: &SessionRef,
         filter: &FilterSpec,
         room: usize,
         now_ms: u64,
     ) -> Result<bool, SessionError> {
-        let (inbox, session, filter) = (self.clone(), session.clone(), filter.clone());
+        let (inbox, session, filter) = (self.inbox.clone(), session.clone(), filter.clone());
         let (sender, taken) = oneshot::channel();
         tokio::spawn(async move {
             let is_awaited = || !sender.is_closed();
-            let taking =
-                inbox.take_from_first_with_messages(&session, &filter, room, now_ms, is_awaited);
+            let transfers = Transfers { inbox: &inbox };
+            let taking = transfers
+                .take_from_first_with_messages(&session, &filter, room, now_ms, is_awaited);
             let taken = taking.await;
             drop(sender.send(taken));
         });
@@ -77,7 +84,7 @@ impl Inbox {
     /// Looks for a partition with messages, for as long as the member waits for the result. Under load the first one has some.
     /// A new member must look at all, so each round asks more of them at once.
     async fn take_from_first_with_messages(
-        &self,
+        self,
         session: &SessionRef,
         filter: &FilterSpec,
         room: usize,
@@ -90,7 +97,7 @@ impl Inbox {
         );
         let (name, mut at_once) = (shared_queue_name(&text), 1);
         let (checking, waiting) = loop {
-            let some = self.inner.shared_members.check_next(&share, at_once);
+            let some = self.inbox.inner.shared_members.check_next(&share, at_once);
             if some.is_empty() {
                 return Ok(false);
             }
@@ -115,7 +122,7 @@ impl Inbox {
 
     /// The first of these partitions whose queue has messages, and their number. Members are notified of the others that have any.
     async fn first_with_messages<'a>(
-        &self,
+        self,
         tenant: TenantId,
         queue: &[u8],
         partitions: Vec<Checking<'a>>,
@@ -127,7 +134,7 @@ impl Inbox {
         );
         let rows = try_join_all(
             ids.into_iter()
-                .map(|id| self.session_row(id, queue, Freshness::Seen)),
+                .map(|id| self.inbox.session_row(id, queue, Freshness::Seen)),
         )
         .await?;
         let mut first = None;
@@ -142,15 +149,18 @@ impl Inbox {
     }
 
     async fn take_from(
-        &self,
+        self,
         session: &SessionRef,
         queue: &SharedQueue,
         messages_max: u16,
         now_ms: u64,
     ) -> Result<(), SessionError> {
-        let take = self.take_command(session, &queue.filter, messages_max)?;
+        let take = self
+            .inbox
+            .shares()
+            .take_command(session, &queue.filter, messages_max)?;
         if queue.partition == session.partition() {
-            let reply = self.command(session, take.clone()).await?;
+            let reply = self.inbox.command(session, take.clone()).await?;
             if reply == Reply::More {
                 return Ok(());
             }
@@ -166,6 +176,7 @@ impl Inbox {
             messages_max,
         };
         let reply = self
+            .inbox
             .propose(queue.partition, Command::Partition(begin))
             .await?;
         if reply == Reply::Busy {
@@ -177,7 +188,7 @@ impl Inbox {
         };
         // Right behind the messages, so that they are not transferred on before this member has them. Notices tell of the rest.
         let after_inserts =
-            || drop((transfer.to == to).then(|| self.submit(session.partition(), &take)));
+            || drop((transfer.to == to).then(|| self.inbox.submit(session.partition(), &take)));
         self.copy_messages(queue, transfer, now_ms, after_inserts)
             .await?;
         self.finish_transfer(queue, transfer).await
@@ -185,7 +196,7 @@ impl Inbox {
 
     /// Stores the messages of a transfer in its target. `after_inserts` is called whenever some were submitted.
     async fn copy_messages(
-        &self,
+        self,
         queue: &SharedQueue,
         transfer: Transfer,
         now_ms: u64,
@@ -218,7 +229,7 @@ impl Inbox {
     }
 
     async fn read_transferred(
-        &self,
+        self,
         queue: &SharedQueue,
         transfer: Transfer,
         now_ms: u64,
@@ -243,15 +254,15 @@ impl Inbox {
             }
             .encode()
         };
-        let mut fetched = self.query(partition, lookup, read).await?;
+        let mut fetched = self.inbox.query(partition, lookup, read).await?;
         if let Some(fetched) = &mut fetched {
-            self.load_last_message(partition, fetched).await?;
+            self.inbox.load_last_message(partition, fetched).await?;
         }
         Ok(fetched)
     }
 
     fn submit_transferred(
-        &self,
+        self,
         queue: &SharedQueue,
         transfer: Transfer,
         queued: &Queued,
@@ -266,7 +277,7 @@ impl Inbox {
         });
         let upload = message
             .is_large()
-            .then(|| self.inner.payloads.upload(target, &message.payload));
+            .then(|| self.inbox.inner.payloads.upload(target, &message.payload));
         let stamp = queued.stamp.as_deref();
         let body = match &upload {
             None => encode_stamped_body(message, queued.writer, age, stamp),
@@ -288,10 +299,8 @@ impl Inbox {
             origin: Some(origin),
             targets: vec![any_member(queue, queued)],
         };
-        let proposal = self
-            .inner
-            .fences
-            .submit(target, (&Command::Insert(insert)).into());
+        let fences = &self.inbox.inner.fences;
+        let proposal = fences.submit(target, (&Command::Insert(insert)).into());
         async move {
             let reply = Reply::decode(&proposal.await?).unwrap_or(Reply::Malformed);
             drop(upload);
@@ -301,7 +310,7 @@ impl Inbox {
     }
 
     async fn finish_transfer(
-        &self,
+        self,
         queue: &SharedQueue,
         transfer: Transfer,
     ) -> Result<(), SessionError> {
@@ -311,6 +320,7 @@ impl Inbox {
         };
         loop {
             let reply = self
+                .inbox
                 .propose(queue.partition, Command::Partition(finish))
                 .await?;
             if reply == Reply::Busy {

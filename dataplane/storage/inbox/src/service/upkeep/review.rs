@@ -8,13 +8,13 @@ use tessera_shard::{Freshness, Query, Rows};
 use tessera_tenancy::TenantId;
 use tokio::time::timeout;
 
-use super::Inbox;
 use crate::command::{Command, PartitionCommand};
 use crate::error::SessionError;
 use crate::keys::{Row, filter_of_queue};
 use crate::partition::{Finding, Review, is_foreign, partition_of_number};
 use crate::query;
 use crate::scan::due_reviews;
+use crate::service::Inbox;
 
 /// Reviews of one partition in one turn.
 const REVIEWS_PER_TURN: usize = 64;
@@ -28,25 +28,21 @@ pub trait ShareMembers: Send + Sync {
     fn may_have_any<'a>(&'a self, tenant: TenantId, filter: &'a FilterSpec) -> BoxFuture<'a, bool>;
 }
 
-impl Inbox {
-    /// Says where the members of shared subscriptions are found. Until then, the messages that wait for those of a spread
-    /// tenant are kept. The first call counts.
-    pub fn find_members_in(&self, members: impl ShareMembers + 'static) {
-        self.inner.share_members.get_or_init(|| Box::new(members));
-    }
+/// Asks other partitions, and the routes, whether rows are still needed.
+#[derive(Clone, Copy)]
+pub(super) struct Reviews<'a> {
+    pub(super) inbox: &'a Inbox,
+}
 
+impl Reviews<'_> {
     /// Carries out some reviews that are due. `true`: there were any.
-    pub(super) async fn review(
-        &self,
-        partition: TenantId,
-        now_ms: u64,
-    ) -> Result<bool, SessionError> {
+    pub(super) async fn run(self, partition: TenantId, now_ms: u64) -> Result<bool, SessionError> {
         let read = |rows: &dyn Rows| match query::expiry_clock(rows, partition)? {
             Some(_) => due_reviews(rows, partition, now_ms, REVIEWS_PER_TURN),
             // While a backup is loaded, the routes do not show the members yet.
             None => Ok(Vec::new()),
         };
-        let due = self.inner.store.read_replica(partition, read)?;
+        let due = self.inbox.inner.store.read_replica(partition, read)?;
         let findings = due.iter().map(async |due| {
             let found = timeout(WAIT_MAX, self.find_unneeded(partition, due.key())).await;
             let finding = found.ok().flatten().unwrap_or(Finding::Needed);
@@ -55,34 +51,33 @@ impl Inbox {
         let commands = join_all(findings).await;
         let proposals = commands
             .iter()
-            .map(|command| self.submit(partition, command));
+            .map(|command| self.inbox.submit(partition, command));
         for proposal in Vec::from_iter(proposals) {
             proposal.await?;
         }
         Ok(!due.is_empty())
     }
 
-    async fn find_unneeded(&self, partition: TenantId, review: Review<'_>) -> Option<Finding> {
+    async fn find_unneeded(self, partition: TenantId, review: Review<'_>) -> Option<Finding> {
         if is_foreign(partition, review.incarnation) {
             let is_gone = self.is_publisher_gone(partition, review).await?;
             return is_gone.then_some(Finding::Unneeded { next: 0 });
         }
         let read = |rows: &dyn Rows| query::session(rows, partition, review.name);
-        let queue = self.inner.store.read_replica(partition, read).ok()??;
+        let store = &self.inbox.inner.store;
+        let queue = store.read_replica(partition, read).ok()??;
         if queue.queue_messages() == 0 || queue.subscriptions > 0 {
             // The command sees that itself.
             return None;
         }
-        let (members, filter) = (
-            self.inner.share_members.get()?,
-            filter_of_queue(review.name)?,
-        );
+        let members = self.inbox.inner.share_members.get()?;
+        let filter = filter_of_queue(review.name)?;
         let has_any = members.may_have_any(partition.whole(), &filter).await;
         (!has_any).then_some(Finding::Unneeded { next: queue.next })
     }
 
     /// A publisher is a session, a will or a shared queue.
-    async fn is_publisher_gone(&self, partition: TenantId, review: Review<'_>) -> Option<bool> {
+    async fn is_publisher_gone(self, partition: TenantId, review: Review<'_>) -> Option<bool> {
         let (client, number) = (review.name, review.incarnation);
         let own = partition_of_number(partition, number);
         let will = Row::Will { client, number }.key(own);
@@ -96,8 +91,8 @@ impl Inbox {
             let session = query::session(rows, own, client)?;
             Ok(session.is_none_or(|row| row.incarnation != number) && rows.get(&will)?.is_none())
         };
-        self.inner
-            .store
+        let store = &self.inbox.inner.store;
+        store
             .query(own, Freshness::Committed, keys, read)
             .await
             .ok()

@@ -1,9 +1,11 @@
-//! Reads and drops queued messages, for those who manage clients.
+//! Measures queues, and reads and drops their messages, for others than their owners.
+
+mod evict;
 
 use std::ops::Range;
+use std::time::Duration;
 
-use futures_util::future::try_join_all;
-use tessera_mqtt::ClientId;
+use tessera_mqtt::{ClientId, FilterSpec};
 use tessera_shard::{Freshness, Query, ReadError, Rows};
 use tessera_tenancy::TenantId;
 use tessera_tenancy::queues::QueueName;
@@ -14,7 +16,7 @@ use super::owner::refusal;
 use crate::attached::SessionRef;
 use crate::command::{Command, DropQueued, PausedOwner};
 use crate::error::SessionError;
-use crate::keys::Row;
+use crate::keys::{Row, shared_queue_name};
 use crate::queue_search::{FoundQueues, QueueSearch, place_of, read_position};
 use crate::queue_walk::{LISTED, QueuePage, QueueWalk, live_session};
 use crate::reply::Reply;
@@ -22,8 +24,10 @@ use crate::rows::SessionRow;
 
 /// Sessions and shared subscriptions that are examined for one page of queues.
 const EXAMINED_MAX: usize = 5_000;
+/// How old the length of another node's queue may be on a node without a replica.
+const QUEUED_AGE_MAX: Duration = Duration::from_millis(100);
 
-/// The result of [`Inbox::drop_queued`].
+/// The result of [`Queues::drop_oldest`].
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Dropped {
     /// How many messages were dropped.
@@ -34,20 +38,70 @@ pub struct Dropped {
     pub more: bool,
 }
 
-impl Inbox {
-    /// Returns when this node's reads show everything that was committed for the tenant before the call.
-    pub async fn catch_up_tenant(&self, tenant: TenantId) -> Result<(), ReadError> {
-        let partitions = tenant
-            .partitions()
-            .map(|id| self.inner.store.until_current(id));
-        try_join_all(partitions).await.map(drop)
+/// The queues of sessions and shared subscriptions, seen from outside. See [`Inbox::queues`].
+#[derive(Debug, Clone, Copy)]
+pub struct Queues<'a> {
+    pub(super) inbox: &'a Inbox,
+}
+
+impl Queues<'_> {
+    /// Messages in a client's queue, sent or not, as far as this node knows. Without a replica, the number is
+    /// [recent](tessera_store_base::RecentRows).
+    pub fn len(self, tenant: TenantId, client: &ClientId) -> Result<u64, ReadError> {
+        let row = self
+            .inbox
+            .recent_session_row(tenant, client.as_bytes(), QUEUED_AGE_MAX)?;
+        Ok(row.map_or(0, |row| row.queue_messages()))
     }
 
-    /// At most `limit` messages of a client's queue, from the sequence number `from` on. Unlike [`Self::fetch`], it marks
+    /// The bytes of those messages, as the limit `queue_bytes` counts them.
+    pub async fn bytes(self, tenant: TenantId, client: &ClientId) -> Result<u64, ReadError> {
+        let client = client.as_bytes();
+        let row = self
+            .inbox
+            .session_row(tenant.partition_of(client), client, Freshness::Seen);
+        Ok(row.await?.map_or(0, |row| row.queue_bytes))
+    }
+
+    /// The sequence number of the oldest message in a client's queue, or in that of its shared subscription. `None`: the
+    /// queue is empty or gone.
+    pub async fn start(
+        self,
+        tenant: TenantId,
+        client: &ClientId,
+        share: Option<&FilterSpec>,
+    ) -> Result<Option<u64>, ReadError> {
+        let shared = share.map(|filter| shared_queue_name(filter.to_string().as_bytes()));
+        let client = client.as_bytes();
+        let name = shared.as_deref().unwrap_or(client);
+        // The order of a group depends on what a publisher has stored through its former node.
+        let freshness = share.map_or(Freshness::Seen, |_| Freshness::Committed);
+        let row = self
+            .inbox
+            .session_row(tenant.partition_of(client), name, freshness);
+        Ok(row
+            .await?
+            .filter(|row| row.queue_messages() > 0)
+            .map(|row| row.cursor))
+    }
+
+    /// The sequence number of the next message that a session's queue gets. All messages that were queued before the call,
+    /// through any node, have smaller ones.
+    pub async fn end(self, session: &SessionRef) -> Result<u64, ReadError> {
+        let (tenant, client) = (session.partition(), session.client.as_bytes());
+        let row = self
+            .inbox
+            .session_row(tenant, client, Freshness::Committed)
+            .await?;
+        let row = row.filter(|row| row.incarnation == session.incarnation.0);
+        Ok(row.map_or(0, |row| row.next))
+    }
+
+    /// At most `limit` messages of a client's queue, from the sequence number `from` on. Unlike [`Inbox::fetch`], it marks
     /// nothing as sent. It leaves out messages that have expired, and those at QoS 2 that the client has confirmed. It
     /// reads in steps, on another thread. `None`: the client has no stored session.
-    pub async fn browse_queue(
-        &self,
+    pub async fn browse(
+        self,
         tenant: TenantId,
         client: &ClientId,
         (from, limit): (u64, usize),
@@ -55,15 +109,15 @@ impl Inbox {
     ) -> Result<Option<QueuePage>, ReadError> {
         let partition = tenant.partition_of(client.as_bytes());
         let walk = QueueWalk::new(partition, client.as_bytes(), (from, limit), LISTED, now_ms);
-        self.inner
-            .store
+        let store = &self.inbox.inner.store;
+        store
             .read_in_steps(partition, Freshness::Committed, walk)
             .await
     }
 
     /// The same for any queue, with these bytes of each payload. It needs level 6.
-    pub async fn read_queue(
-        &self,
+    pub async fn read(
+        self,
         tenant: TenantId,
         queue: &QueueName,
         page: (u64, usize),
@@ -74,16 +128,16 @@ impl Inbox {
             return Ok(None);
         };
         let walk = QueueWalk::new(partition, &name, page, payload, now_ms);
-        self.inner
-            .store
+        let store = &self.inbox.inner.store;
+        store
             .read_in_steps(partition, Freshness::Committed, walk)
             .await
     }
 
     /// At most `limit` queues that are not empty. `after` is the [`FoundQueues::next`] of the page before. It reads in steps,
     /// on another thread, and needs level 6.
-    pub async fn find_queues(
-        &self,
+    pub async fn find(
+        self,
         tenant: TenantId,
         after: Option<&str>,
         limit: usize,
@@ -92,7 +146,7 @@ impl Inbox {
         let (mut all, mut left) = (FoundQueues::default(), (EXAMINED_MAX, limit));
         for partition in tenant.partitions().skip(first.unwrap_or(0)) {
             let search = QueueSearch::new(partition, after.take(), left);
-            let store = &self.inner.store;
+            let store = &self.inbox.inner.store;
             let end = store.read_in_steps(partition, Freshness::Committed, search);
             let end = end.await?;
             all.queues.extend(end.found.queues);
@@ -109,8 +163,8 @@ impl Inbox {
     ///
     /// A dropped QoS 2 message that the client may have still gets its PUBREL. The session's `owner` knows which those are,
     /// if it fetches nothing until this returns. Without it, all messages of a connected client count as sent.
-    pub async fn drop_queued(
-        &self,
+    pub async fn drop_oldest(
+        self,
         tenant: TenantId,
         client: &ClientId,
         through: Option<u64>,
@@ -120,10 +174,8 @@ impl Inbox {
         let tenant = tenant.partition_of(client);
         let query = || Query::key(Row::Session { client }.key(tenant));
         let read = |rows: &dyn Rows| live_session(rows, tenant, client);
-        let row = self
-            .inner
-            .store
-            .query(tenant, Freshness::Committed, query, read);
+        let store = &self.inbox.inner.store;
+        let row = store.query(tenant, Freshness::Committed, query, read);
         let Some(row) = row.await? else {
             return Ok(None);
         };
@@ -137,7 +189,10 @@ impl Inbox {
         };
         let mut dropped = 0;
         loop {
-            let reply = self.propose(tenant, Command::DropQueued(request)).await?;
+            let reply = self
+                .inbox
+                .propose(tenant, Command::DropQueued(request))
+                .await?;
             if reply == Reply::Stale {
                 return Ok(None);
             }
@@ -160,12 +215,12 @@ impl Inbox {
         }
     }
 
-    fn paused_owner(&self, session: &SessionRef, row: &SessionRow) -> Option<PausedOwner> {
+    fn paused_owner(self, session: &SessionRef, row: &SessionRow) -> Option<PausedOwner> {
         // Without a replica, a fetch may be under way.
         let progress = session
             .progress()
             .ok()
-            .filter(|_| !self.is_remote(session.tenant))?;
+            .filter(|_| !self.inbox.is_remote(session.tenant))?;
         (session.incarnation.0 == row.incarnation).then(|| PausedOwner {
             epoch: session.epoch.0,
             sent_below: progress.sent_below(),
