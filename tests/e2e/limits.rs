@@ -61,6 +61,8 @@ async fn commands_return_the_documented_exit_codes() {
         ("credential create acme sensor-7", 0),
         ("credential create acme sensor-7", 5),
         ("credential list acme", 0),
+        ("quota set acme credentials=1", 0),
+        ("credential create acme sensor-8", 3),
         ("quota set acme connections=5", 0),
         ("quota reset acme connections", 0),
         ("quota set acme sessions=5 --observe --ends-after 7d", 0),
@@ -89,5 +91,8 @@ async fn commands_return_the_documented_exit_codes() {
             text(&output.stderr)
         );
     }
+    let help = text(&sandbox.tessera("--help").await.stdout);
+    let help = Vec::from_iter(help.split_whitespace()).join(" ");
+    assert!(help.contains("3 not authorised or over a quota"), "{help}");
     dev.stop().await;
 }

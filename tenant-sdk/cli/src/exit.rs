@@ -12,7 +12,8 @@ use crate::terminal::{COLUMNS_DEFAULT, error_columns, fit};
 
 /// The text about exit codes in `--help`.
 pub(crate) const CODES_HELP: &str = "Exit codes: 0 success, 1 other error, 2 wrong arguments, \
-    3 not authorised, 4 not found, 5 conflict, 7 throttled or over a quota.";
+    3 not authorised or over a quota on objects (such as tenants), 4 not found, 5 conflict, \
+    7 throttled or over a quota on connections or messages.";
 
 /// The exit codes of errors.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -176,6 +177,7 @@ fn code_of_cause(cause: &(dyn std::error::Error + 'static)) -> Option<Code> {
 
 const fn code_of_status(status: u16) -> Code {
     match status {
+        // This includes `quota_exceeded`, which no retry mends.
         401 | 403 => Code::NotAuthorised,
         404 | 410 => Code::NotFound,
         409 | 412 | 428 => Code::Conflict,
