@@ -302,7 +302,12 @@ impl Operator {
         let refused = self.run(0, "cluster remove", &[&node]).await.unwrap_err();
         assert!(refused.contains("the node answers"), "{refused}");
         self.stop(1, Signal::KILL).await;
-        self.run(0, "cluster remove", &[&node]).await.unwrap();
+        let removal = self.command(0, "cluster remove", &[&node]).output();
+        let removal = timeout(TIMEOUT, removal).await.unwrap().unwrap();
+        let said = text(&removal.stderr);
+        assert!(removal.status.success(), "{said}");
+        assert!(said.contains(&format!("node {node} is removed")), "{said}");
+        assert_eq!(text(&removal.stdout), "");
         let cluster = self.cluster().await;
         assert_eq!(cluster.ranges_at_risk, Some(cluster.ranges.len() as u64));
         let status = self.command(0, "cluster status", &[]).output().await;

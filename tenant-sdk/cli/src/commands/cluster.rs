@@ -121,7 +121,12 @@ impl ClusterArgs {
             Action::Leave { node } => self.set_state(NodeId(node), MemberState::Leaving).await,
             Action::Stay { node } => self.set_state(NodeId(node), MemberState::Active).await,
             Action::Remove { node, yes: _ } => {
-                self.set_state(NodeId(node), MemberState::Removed).await
+                self.set_state(NodeId(node), MemberState::Removed).await?;
+                note(&format!(
+                    "node {node} is removed, and can never rejoin. To replace it, let a node with an empty data directory join. \
+                     `tessera cluster wait` returns when the data is copied"
+                ));
+                Ok(())
             }
             Action::MoveLeader { range, node } => {
                 let order = ClusterRequest::MoveLeader {
