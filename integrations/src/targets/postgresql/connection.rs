@@ -141,7 +141,9 @@ async fn ask_for_tls(stream: &mut TcpStream, to: &Endpoint) -> Result<(), String
     };
     match timeout(TLS_ANSWER_TIME_MAX, asking).await {
         Ok(Ok(b'S')) => Ok(()),
-        Ok(Ok(b'N')) => Err(format!("PostgreSQL at {to} does not offer TLS")),
+        Ok(Ok(b'N')) => Err(format!(
+            "PostgreSQL at {to} does not offer TLS; enable it there, or in a private network use `--no-tls` (in the API, set `tls` to false)"
+        )),
         Ok(_) | Err(_) => Err(format!(
             "{to} does not answer like PostgreSQL; check the host and the port"
         )),

@@ -155,7 +155,7 @@ async fn tls_is_never_given_up_for_plain_text() {
     let server = server([b"N".to_vec(), welcome()].concat(), vec![], vec![]).await;
     assert_unavailable(
         target("127.0.0.1", server.port, true).test().await,
-        "does not offer TLS",
+        "does not offer TLS; enable it there, or in a private network use `--no-tls`",
     );
 }
 
