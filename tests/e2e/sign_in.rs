@@ -38,8 +38,9 @@ async fn the_seeded_user_signs_in_and_a_newcomer_signs_up_after_an_outage_of_mai
     let banner = dev.stdout();
     let sign_in = banner
         .lines()
-        .find(|line| line.contains(" login "))
+        .find(|line| line.contains(" sign-in "))
         .unwrap();
+    assert!(banner.contains("`sign-out`"), "{banner}");
     assert!(sign_in.contains(dev.ready["user"]["password"].as_str().unwrap()));
     let me = run(&sandbox, &format!("{sign_in} && {TESSERA} api get_me")).await;
     assert_eq!(me["email"], dev.ready["user"]["email"]);

@@ -297,11 +297,11 @@ impl Banner<'_> {
         let (email, password) = (self.users.owner.email, self.users.owner.password.expose());
         writeln!(
             out,
-            "  Sign in as the owner of the organization {ORGANIZATION}, which has both tenants. `logout` goes back to the platform key:"
+            "  Sign in as the owner of the organization {ORGANIZATION}, which has both tenants. `sign-out` goes back to the platform key:"
         )?;
         writeln!(
             out,
-            "    TESSERA_USER_PASSWORD={password} {tessera} login{option} {email}\n"
+            "    TESSERA_USER_PASSWORD={password} {tessera} sign-in{option} {email}\n"
         )
     }
 }
@@ -359,7 +359,7 @@ mod tests {
             "    target/release/tessera pub --as demo.device-2 sensors/1/temp 21.5",
             "    curl -s http://127.0.0.1:7880/v1/tenants/demo/quotas -H 'Authorization: Bearer tsk_demo'",
             "    target/release/tessera quota set tiny publishes_per_second=5000",
-            "    TESSERA_USER_PASSWORD=0123 target/release/tessera login demo@example.com",
+            "    TESSERA_USER_PASSWORD=0123 target/release/tessera sign-in demo@example.com",
             "    http://127.0.0.1:7880/console/link#token=tsl_x",
             "  This link signs you in once, within an hour. For a new one: target/release/tessera console",
         ] {
