@@ -16,9 +16,7 @@ use tessera_tenancy::{CheckIn, CheckInResponse};
 
 use crate::app::App;
 use crate::error::ApiError;
-use crate::input::extract::read_body;
-use crate::input::json::read_json;
-use crate::routes::push::check_signature;
+use crate::routes::push::read_signed;
 
 pub(crate) fn router() -> Router<Arc<App>> {
     Router::new()
@@ -35,10 +33,7 @@ async fn tell_if_nodes_are_known(
     State(app): State<Arc<App>>,
     request: Request,
 ) -> Result<Response, ApiError> {
-    let headers = request.headers().clone();
-    let bytes = read_body(request, CheckIn::BYTES_MAX).await?;
-    check_signature(&app, &headers, &bytes)?;
-    let Question { nonce } = read_json(&bytes, |_| Vec::new())?;
+    let Question { nonce } = read_signed(&app, request, CheckIn::BYTES_MAX).await?;
     let knows_nodes = app.store.knows_nodes().await?;
     let response = json!({ "nonce": nonce, "knows_nodes": knows_nodes });
     Ok(signed(&app, &response))
@@ -48,10 +43,7 @@ async fn take_check_in(
     State(app): State<Arc<App>>,
     request: Request,
 ) -> Result<Response, ApiError> {
-    let headers = request.headers().clone();
-    let bytes = read_body(request, CheckIn::BYTES_MAX).await?;
-    check_signature(&app, &headers, &bytes)?;
-    let check_in: CheckIn = read_json(&bytes, |_| Vec::new())?;
+    let check_in: CheckIn = read_signed(&app, request, CheckIn::BYTES_MAX).await?;
     let outcome = app.store.check_in(&check_in).await;
     app.note_attempt(
         &app.check_in_outage,

@@ -12,9 +12,7 @@ use time::OffsetDateTime;
 
 use crate::app::App;
 use crate::error::ApiError;
-use crate::input::extract::read_body;
-use crate::input::json::read_json;
-use crate::routes::push::check_signature;
+use crate::routes::push::read_signed;
 
 pub(crate) fn router() -> Router<Arc<App>> {
     Router::new().route("/internal/v1/usage", post(take_meter_report))
@@ -25,10 +23,7 @@ async fn take_meter_report(
     State(app): State<Arc<App>>,
     request: Request,
 ) -> Result<StatusCode, ApiError> {
-    let headers = request.headers().clone();
-    let bytes = read_body(request, MeterReport::BYTES_MAX).await?;
-    check_signature(&app, &headers, &bytes)?;
-    let report: MeterReport = read_json(&bytes, |_| Vec::new())?;
+    let report: MeterReport = read_signed(&app, request, MeterReport::BYTES_MAX).await?;
     check_bounds(&report)?;
     let now = OffsetDateTime::now_utc();
     let permit = app.meter_reports.acquire().await;

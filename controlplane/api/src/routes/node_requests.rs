@@ -15,10 +15,8 @@ use tessera_tenancy::{RequestBatch, RequestPoll, ResponseEnvelope};
 use crate::admission::permits::RequestPermits;
 use crate::app::App;
 use crate::error::ApiError;
-use crate::input::extract::read_body;
-use crate::input::json::read_json;
 use crate::nodes::forwarding::forward_response;
-use crate::routes::push::check_signature;
+use crate::routes::push::read_signed;
 
 /// Longest poll, in bytes.
 const POLL_LEN_MAX: usize = 1_024;
@@ -38,10 +36,7 @@ async fn give_requests(
     Extension(permits): Extension<RequestPermits>,
     request: Request,
 ) -> Result<Response, ApiError> {
-    let headers = request.headers().clone();
-    let bytes = read_body(request, POLL_LEN_MAX).await?;
-    check_signature(&app, &headers, &bytes)?;
-    let poll: RequestPoll = read_json(&bytes, |_| Vec::new())?;
+    let poll: RequestPoll = read_signed(&app, request, POLL_LEN_MAX).await?;
     permits.release();
     let waiting = app.node_requests.next(poll.node, POLL_LIMIT);
     let requests = app.stopping.run_until_cancelled(waiting).await;
@@ -63,10 +58,8 @@ async fn take_response(
     State(app): State<Arc<App>>,
     request: Request,
 ) -> Result<StatusCode, ApiError> {
-    let headers = request.headers().clone();
-    let bytes = read_body(request, ResponseEnvelope::BYTES_MAX).await?;
-    check_signature(&app, &headers, &bytes)?;
-    let envelope: ResponseEnvelope = read_json(&bytes, |_| Vec::new())?;
+    let envelope: ResponseEnvelope =
+        read_signed(&app, request, ResponseEnvelope::BYTES_MAX).await?;
     if let Some(foreign) = app.node_requests.take_response(envelope) {
         let forwarding = tokio::time::timeout(app.database_limit, forward_response(&app, &foreign));
         forwarding

@@ -11,6 +11,7 @@ use axum::response::{IntoResponse, Response};
 use axum::routing::{get, post};
 use futures_util::stream;
 use serde::Deserialize;
+use serde::de::DeserializeOwned;
 use tessera_api_types::ErrorCode;
 use tessera_api_types::headers::SIGNATURE;
 use tessera_push::stream::LINES_WAITING_MAX;
@@ -105,18 +106,22 @@ async fn take_report(
     State(app): State<Arc<App>>,
     request: Request,
 ) -> Result<StatusCode, ApiError> {
-    let headers = request.headers().clone();
-    let bytes = read_body(request, REPORT_LEN_MAX).await?;
-    check_signature(&app, &headers, &bytes)?;
-    let report: ConfigReport = read_json(&bytes, |_| Vec::new())?;
+    let report: ConfigReport = read_signed(&app, request, REPORT_LEN_MAX).await?;
     app.hub.take_report(report);
     app.propagation.take_from(&app.hub);
     Ok(StatusCode::NO_CONTENT)
 }
 
-/// Whether a node signed the text with the frame key.
-pub(super) fn check_signature(app: &App, headers: &HeaderMap, text: &[u8]) -> Result<(), ApiError> {
-    require_signature(headers, |given| app.push_key.verifies(text, given))
+/// Reads a JSON body of at most `len_max` bytes, if a node has signed it with the frame key.
+pub(super) async fn read_signed<T: DeserializeOwned>(
+    app: &App,
+    request: Request,
+    len_max: usize,
+) -> Result<T, ApiError> {
+    let headers = request.headers().clone();
+    let bytes = read_body(request, len_max).await?;
+    require_signature(&headers, |given| app.push_key.verifies(&bytes, given))?;
+    read_json(&bytes, |_| Vec::new())
 }
 
 fn require_signature(headers: &HeaderMap, is_valid: impl Fn(&str) -> bool) -> Result<(), ApiError> {

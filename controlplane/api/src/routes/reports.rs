@@ -13,9 +13,7 @@ use tessera_tenancy::{Report, ReportBatch};
 use crate::app::App;
 use crate::converting;
 use crate::error::ApiError;
-use crate::input::extract::read_body;
-use crate::input::json::read_json;
-use crate::routes::push::check_signature;
+use crate::routes::push::read_signed;
 
 pub(crate) fn router() -> Router<Arc<App>> {
     Router::new().route("/internal/v1/reports", post(take_reports))
@@ -26,10 +24,7 @@ async fn take_reports(
     State(app): State<Arc<App>>,
     request: Request,
 ) -> Result<StatusCode, ApiError> {
-    let headers = request.headers().clone();
-    let bytes = read_body(request, ReportBatch::BYTES_MAX).await?;
-    check_signature(&app, &headers, &bytes)?;
-    let batch: ReportBatch = read_json(&bytes, |_| Vec::new())?;
+    let batch: ReportBatch = read_signed(&app, request, ReportBatch::BYTES_MAX).await?;
     let count = batch.reports.len();
     if count > ReportBatch::REPORTS_MAX {
         let max = ReportBatch::REPORTS_MAX;
