@@ -105,7 +105,7 @@ type AtLimit struct {
 type AuditActor struct {
 	// The id of the key or the user.
 	ID string `json:"id,omitzero"`
-	// The name that the key had, or the mail address that the user had.
+	// The name that the key had, or the email address that the user had.
 	Name string `json:"name,omitzero"`
 	// `api_key`, `user`, or `system` for a job. Customers see the keys and users of the platform as `platform`. More may
 	// be added.
@@ -1353,7 +1353,7 @@ type Invitation struct {
 	Versioned
 	// When it was created.
 	CreatedAt time.Time `json:"created_at"`
-	// The mail address of the person who is invited.
+	// The email address of the person who is invited.
 	Email string `json:"email"`
 	// Until when it can be used.
 	ExpiresAt time.Time `json:"expires_at"`
@@ -1371,7 +1371,7 @@ type Invitation struct {
 
 // InvitationCreate is the body of POST /v1/organizations/{organization}/invitations.
 type InvitationCreate struct {
-	// The mail address of the person to invite.
+	// The email address of the person to invite.
 	Email string `json:"email"`
 	// The role that the person gets in the organization.
 	Role MemberRole `json:"role"`
@@ -1566,7 +1566,7 @@ type LinkDescription struct {
 	// Whether it is for an account that exists. The link of a sign-up is refused if that account has a role, and then
 	// `needs` nothing: its user signs in instead.
 	AccountExists bool `json:"account_exists"`
-	// The mail address of the person who is to use it.
+	// The email address of the person who is to use it.
 	Email string `json:"email"`
 	// Until when it can be used.
 	ExpiresAt time.Time `json:"expires_at"`
@@ -1794,7 +1794,7 @@ type Member struct {
 	Versioned
 	// When the user joined.
 	CreatedAt time.Time `json:"created_at"`
-	// The user's mail address.
+	// The user's email address.
 	Email string `json:"email"`
 	// Whether the user has shown that mail to this address reaches them.
 	EmailVerified bool `json:"email_verified"`
@@ -2010,7 +2010,7 @@ type NodeData struct {
 type NodeResources struct {
 	// The CPU time of its process over five seconds, of the cores that it may use. 1,000 is one core.
 	CpuMillicores *ResourceUsage `json:"cpu_millicores,omitzero"`
-	// The file system of its data folder, including the files of other programs.
+	// The file system of its data directory, including the files of other programs.
 	DiskBytes *ResourceUsage `json:"disk_bytes,omitzero"`
 	// The resident memory of its process, of the machine's memory or the limit of its container or service.
 	MemoryBytes *ResourceUsage `json:"memory_bytes,omitzero"`
@@ -2018,7 +2018,8 @@ type NodeResources struct {
 
 // OIDCBegin is the body of POST /v1/login/oidc.
 type OIDCBegin struct {
-	// The name of the new organization, if this turns out to be a sign-up. Unless given, it is made from the mail address.
+	// The name of the new organization, if this turns out to be a sign-up. Unless given, it is made from the email
+	// address.
 	Organization *string `json:"organization,omitzero"`
 	// The name of an identity provider.
 	Provider string `json:"provider"`
@@ -2249,7 +2250,7 @@ const (
 
 // PasswordResetRequest is the body of POST /v1/login/reset.
 type PasswordResetRequest struct {
-	// The user's mail address.
+	// The user's email address.
 	Email string `json:"email"`
 }
 
@@ -2345,7 +2346,7 @@ type PlanQuotas map[string]PlanQuota
 
 // PlatformInvitationCreate is the body of POST /v1/platform/invitations.
 type PlatformInvitationCreate struct {
-	// The mail address of the person to invite.
+	// The email address of the person to invite.
 	Email string `json:"email"`
 	// The role that the person gets in the platform.
 	Role PlatformRole `json:"role"`
@@ -3098,7 +3099,7 @@ const (
 
 // SignIn is the body of POST /v1/login.
 type SignIn struct {
-	// The user's mail address.
+	// The user's email address.
 	Email string `json:"email"`
 	// The user's password.
 	Password Secret `json:"password"`
@@ -3143,7 +3144,7 @@ type SignUpSettings struct {
 	ConfigRevision *int64 `json:"config_revision,omitzero"`
 	// Whether sign-up is open.
 	Enabled bool `json:"enabled"`
-	// The domains that mail addresses may have. If there is none, every domain is allowed.
+	// The domains that email addresses may have. If there is none, every domain is allowed.
 	MailDomains []string `json:"mail_domains"`
 	// The other plans that it may choose, or change to.
 	OtherPlans []string `json:"other_plans,omitzero"`
@@ -3159,7 +3160,7 @@ type SignUpSettings struct {
 type SignUpSettingsPut struct {
 	// Whether sign-up is open. That needs `--public-url`, and mail or a provider that is bound to no organization.
 	Enabled bool `json:"enabled"`
-	// The domains that mail addresses may have, without their subdomains. If there is none, every domain is allowed.
+	// The domains that email addresses may have, without their subdomains. If there is none, every domain is allowed.
 	MailDomains []string `json:"mail_domains,omitzero"`
 	// The other plans that it may choose, or change to. Organizations that exist keep their own list.
 	OtherPlans []string `json:"other_plans,omitzero"`
@@ -3831,7 +3832,7 @@ type User struct {
 	Blocked bool `json:"blocked"`
 	// When the account was created.
 	CreatedAt time.Time `json:"created_at"`
-	// The mail address with which the user signs in.
+	// The email address with which the user signs in.
 	Email string `json:"email"`
 	// Whether the user has shown that mail to this address reaches them. If not, anybody may have chosen it.
 	EmailVerified bool `json:"email_verified"`

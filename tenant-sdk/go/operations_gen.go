@@ -3234,7 +3234,7 @@ func (c *Client) DeleteInvitation(ctx context.Context, organization string, invi
 // It calls DELETE /v1/organizations/{organization}/members/{user}. Options: [WaitApplied], [IfMatch].
 //
 //   - organization: Its id or slug.
-//   - user: The user's id or mail address.
+//   - user: The user's id or email address.
 func (c *Client) DeleteMember(ctx context.Context, organization string, user string, opts ...Option) error {
 	return callForNothing(ctx, c.transport, request{
 		operation: "DeleteMember",
@@ -3264,7 +3264,7 @@ func (c *Client) GetInvitation(ctx context.Context, organization string, invitat
 // It calls GET /v1/organizations/{organization}/members/{user}.
 //
 //   - organization: Its id or slug.
-//   - user: The user's id or mail address.
+//   - user: The user's id or email address.
 func (c *Client) GetMember(ctx context.Context, organization string, user string, opts ...Option) (*Member, error) {
 	return call[Member](ctx, c.transport, request{
 		operation: "GetMember",
@@ -3274,7 +3274,7 @@ func (c *Client) GetMember(ctx context.Context, organization string, user string
 	}, opts)
 }
 
-// ListInvitations lists the open invitations of an organization, by mail address.
+// ListInvitations lists the open invitations of an organization, by email address.
 //
 // It calls GET /v1/organizations/{organization}/invitations. Options: [ListInvitationsParams].
 //
@@ -3338,7 +3338,7 @@ func (p ListMembersParams) apply(r *request) error {
 // It calls PATCH /v1/organizations/{organization}/members/{user}. Options: [WaitApplied], [IfMatch].
 //
 //   - organization: Its id or slug.
-//   - user: The user's id or mail address.
+//   - user: The user's id or email address.
 func (c *Client) UpdateMember(ctx context.Context, organization string, user string, body MemberPatch, opts ...Option) (*Member, error) {
 	return call[Member](ctx, c.transport, request{
 		operation: "UpdateMember",
@@ -3554,7 +3554,7 @@ type ListOrganizationsParams struct {
 	Limit int
 	// The `next_cursor` of the page before.
 	Cursor string
-	// Only those that have this text, in upper or lower case, in their name or in their slug or mail address.
+	// Only those that have this text, in upper or lower case, in their name or in their slug or email address.
 	Q string
 }
 
@@ -5689,7 +5689,7 @@ func (p GetTenantUsageCSVParams) apply(r *request) error {
 //
 // It calls POST /v1/platform/users/{user}/reset-link. Options: [WaitApplied], [IdempotencyKey].
 //
-//   - user: The user's id or mail address.
+//   - user: The user's id or email address.
 func (c *Client) CreatePasswordResetLink(ctx context.Context, user string, opts ...Option) (*Link, error) {
 	return call[Link](ctx, c.transport, request{
 		operation: "CreatePasswordResetLink",
@@ -5722,7 +5722,7 @@ func (c *Client) CreatePlatformInvitation(ctx context.Context, body PlatformInvi
 //
 // It calls POST /v1/platform/users/{user}/sign-in-link. Options: [WaitApplied], [IdempotencyKey].
 //
-//   - user: The user's id or mail address.
+//   - user: The user's id or email address.
 func (c *Client) CreateSignInLink(ctx context.Context, user string, opts ...Option) (*Link, error) {
 	return call[Link](ctx, c.transport, request{
 		operation: "CreateSignInLink",
@@ -5769,7 +5769,7 @@ func (c *Client) DeletePlatformInvitation(ctx context.Context, invitation string
 //
 // It calls DELETE /v1/platform/users/{user}. Options: [WaitApplied], [IfMatch].
 //
-//   - user: The user's id or mail address.
+//   - user: The user's id or email address.
 func (c *Client) DeleteUser(ctx context.Context, user string, opts ...Option) error {
 	return callForNothing(ctx, c.transport, request{
 		operation: "DeleteUser",
@@ -5835,7 +5835,7 @@ func (c *Client) GetSignUpSettings(ctx context.Context, opts ...Option) (*SignUp
 //
 // It calls GET /v1/platform/users/{user}.
 //
-//   - user: The user's id or mail address.
+//   - user: The user's id or email address.
 func (c *Client) GetUser(ctx context.Context, user string, opts ...Option) (*User, error) {
 	return call[User](ctx, c.transport, request{
 		operation: "GetUser",
@@ -5871,7 +5871,7 @@ func (p ListIdentityProvidersParams) apply(r *request) error {
 	return r.requireOperation("ListIdentityProviders")
 }
 
-// ListPlatformInvitations lists the open invitations to roles of the platform, by mail address.
+// ListPlatformInvitations lists the open invitations to roles of the platform, by email address.
 //
 // It calls GET /v1/platform/invitations. Options: [ListPlatformInvitationsParams].
 func (c *Client) ListPlatformInvitations(ctx context.Context, opts ...Option) List[Invitation] {
@@ -5897,7 +5897,7 @@ func (p ListPlatformInvitationsParams) apply(r *request) error {
 	return r.requireOperation("ListPlatformInvitations")
 }
 
-// ListUsers lists all users, by mail address.
+// ListUsers lists all users, by email address.
 //
 // It calls GET /v1/platform/users. Options: [ListUsersParams].
 func (c *Client) ListUsers(ctx context.Context, opts ...Option) List[User] {
@@ -5915,7 +5915,7 @@ type ListUsersParams struct {
 	Limit int
 	// The `next_cursor` of the page before.
 	Cursor string
-	// Only those that have this text, in upper or lower case, in their name or in their slug or mail address.
+	// Only those that have this text, in upper or lower case, in their name or in their slug or email address.
 	Q string
 }
 
@@ -5983,7 +5983,7 @@ func (c *Client) PutSignUpSettings(ctx context.Context, body SignUpSettingsPut, 
 //
 // It calls DELETE /v1/platform/users/{user}/second-factor. Options: [WaitApplied], [IfMatch].
 //
-//   - user: The user's id or mail address.
+//   - user: The user's id or email address.
 func (c *Client) ResetSecondFactor(ctx context.Context, user string, opts ...Option) error {
 	return callForNothing(ctx, c.transport, request{
 		operation: "ResetSecondFactor",
@@ -6002,7 +6002,7 @@ func (c *Client) ResetSecondFactor(ctx context.Context, user string, opts ...Opt
 //
 // It calls PATCH /v1/platform/users/{user}. Options: [WaitApplied], [IfMatch].
 //
-//   - user: The user's id or mail address.
+//   - user: The user's id or email address.
 func (c *Client) UpdateUser(ctx context.Context, user string, body UserPatch, opts ...Option) (*User, error) {
 	return call[User](ctx, c.transport, request{
 		operation: "UpdateUser",

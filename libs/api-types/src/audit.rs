@@ -85,7 +85,7 @@ pub struct AuditActor {
     pub kind: String,
     /// The id of the key or the user.
     pub id: Option<String>,
-    /// The name that the key had, or the mail address that the user had.
+    /// The name that the key had, or the email address that the user had.
     pub name: Option<String>,
 }
 

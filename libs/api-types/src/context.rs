@@ -14,7 +14,7 @@ use crate::Secret;
 pub const DATA_FOLDER_DEFAULT: &str = ".tessera/dev";
 /// The name of the context file in the data folder.
 pub const CONTEXT_FILE: &str = "dev.json";
-/// The mail address of the user of `tessera dev` who may do everything.
+/// The email address of the user of `tessera dev` who may do everything.
 pub const ADMIN_EMAIL: &str = "demo-admin@example.com";
 
 /// The addresses and secrets of one installation.

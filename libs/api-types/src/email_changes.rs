@@ -1,4 +1,4 @@
-//! Changing the mail address of a user.
+//! Changing the email address of a user.
 
 use serde::{Deserialize, Serialize};
 use time::OffsetDateTime;

@@ -133,7 +133,7 @@ pub struct OfferedProvider {
 pub struct OidcBegin {
     /// The name of an identity provider.
     pub provider: String,
-    /// The name of the new organization, if this turns out to be a sign-up. Unless given, it is made from the mail address.
+    /// The name of the new organization, if this turns out to be a sign-up. Unless given, it is made from the email address.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schema(value_type = Option<DisplayName>)]
     pub organization: Option<String>,

@@ -17,7 +17,7 @@ pub struct Invitation {
     /// `lnk_…`
     #[schema(value_type = String)]
     pub id: LinkId,
-    /// The mail address of the person who is invited.
+    /// The email address of the person who is invited.
     pub email: String,
     /// The role that it gives, in the organization or in the platform.
     pub role: String,
@@ -42,7 +42,7 @@ pub struct Invitation {
 #[schema(examples(json!({"email": "bob@example.com", "role": "developer"})))]
 #[non_exhaustive]
 pub struct InvitationCreate {
-    /// The mail address of the person to invite.
+    /// The email address of the person to invite.
     #[schema(value_type = EmailAddress)]
     pub email: String,
     /// The role that the person gets in the organization.
@@ -58,7 +58,7 @@ pub struct InvitationCreate {
 #[schema(examples(json!({"email": "eve@example.com", "role": "platform-viewer"})))]
 #[non_exhaustive]
 pub struct PlatformInvitationCreate {
-    /// The mail address of the person to invite.
+    /// The email address of the person to invite.
     #[schema(value_type = EmailAddress)]
     pub email: String,
     /// The role that the person gets in the platform.

@@ -59,7 +59,7 @@ pub struct LinkToken {
 pub struct LinkDescription {
     /// What using it does.
     pub kind: LinkKind,
-    /// The mail address of the person who is to use it.
+    /// The email address of the person who is to use it.
     pub email: String,
     /// The organization that an invitation leads into, or that a sign-up creates. Otherwise null.
     pub organization_name: Option<String>,

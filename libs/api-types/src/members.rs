@@ -14,7 +14,7 @@ pub struct Member {
     /// `usr_…`
     #[schema(value_type = String)]
     pub user: UserId,
-    /// The user's mail address.
+    /// The user's email address.
     pub email: String,
     /// Whether the user has shown that mail to this address reaches them.
     pub email_verified: bool,

@@ -48,11 +48,11 @@ named! {
     Password;
     /// The password of a user.
     UserPassword;
-    /// A mail address.
+    /// An email address.
     EmailAddress;
     /// The URL of a link for people.
     LinkUrl;
-    /// The domain of mail addresses.
+    /// The domain of email addresses.
     MailDomain;
     /// A name for people.
     DisplayName;

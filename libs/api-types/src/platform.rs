@@ -60,7 +60,7 @@ pub struct NodeResources {
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schema(nullable = false)]
     pub memory_bytes: Option<ResourceUsage>,
-    /// The file system of its data folder, including the files of other programs.
+    /// The file system of its data directory, including the files of other programs.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schema(nullable = false)]
     pub disk_bytes: Option<ResourceUsage>,

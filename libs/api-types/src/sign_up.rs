@@ -31,7 +31,7 @@ pub struct SignUpSettings {
     /// The other plans that it may choose, or change to.
     #[serde(default)]
     pub other_plans: Vec<String>,
-    /// The domains that mail addresses may have. If there is none, every domain is allowed.
+    /// The domains that email addresses may have. If there is none, every domain is allowed.
     pub mail_domains: Vec<String>,
     /// The most sign-ups in 24 hours.
     pub sign_ups_per_day: u32,
@@ -58,7 +58,7 @@ pub struct SignUpSettingsPut {
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     #[schema(value_type = Vec<PlanName>, max_items = 19)]
     pub other_plans: Vec<String>,
-    /// The domains that mail addresses may have, without their subdomains. If there is none, every domain is allowed.
+    /// The domains that email addresses may have, without their subdomains. If there is none, every domain is allowed.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     #[schema(value_type = Vec<MailDomain>, max_items = 100)]
     pub mail_domains: Vec<String>,

@@ -18,7 +18,7 @@ pub struct User {
     /// `usr_…`
     #[schema(value_type = String)]
     pub id: UserId,
-    /// The mail address with which the user signs in.
+    /// The email address with which the user signs in.
     pub email: String,
     /// Whether the user has shown that mail to this address reaches them. If not, anybody may have chosen it.
     pub email_verified: bool,
@@ -170,7 +170,7 @@ pub struct UserSession {
 #[schema(examples(json!({"email": "ada@example.com", "password": "correct horse battery"})))]
 #[non_exhaustive]
 pub struct SignIn {
-    /// The user's mail address.
+    /// The user's email address.
     #[schema(value_type = EmailAddress)]
     pub email: String,
     /// The user's password.
@@ -187,7 +187,7 @@ pub struct SignIn {
 #[schema(examples(json!({"email": "ada@example.com"})))]
 #[non_exhaustive]
 pub struct PasswordResetRequest {
-    /// The user's mail address.
+    /// The user's email address.
     #[schema(value_type = EmailAddress)]
     pub email: String,
 }

@@ -33,7 +33,7 @@ pub(crate) struct SearchParams {
     limit: Option<u32>,
     /// The `next_cursor` of the page before.
     cursor: Option<String>,
-    /// Only those that have this text, in upper or lower case, in their name or in their slug or mail address.
+    /// Only those that have this text, in upper or lower case, in their name or in their slug or email address.
     #[param(value_type = String, required = false, max_length = 254, pattern = "^[^\\u0000]*$")]
     q: Option<String>,
 }

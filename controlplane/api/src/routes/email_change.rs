@@ -1,4 +1,4 @@
-//! `/v1/me/email`: gives the user who is calling another mail address.
+//! `/v1/me/email`: gives the user who is calling another email address.
 //!
 //! The link goes to an address that may be mistyped. So it opens nothing by itself: it needs the account's password or cookie.
 

@@ -99,7 +99,7 @@ async fn create_platform_invitation(
         .await
 }
 
-/// Lists the open invitations of an organization, by mail address.
+/// Lists the open invitations of an organization, by email address.
 #[utoipa::path(get, path = "/v1/organizations/{organization}/invitations", tag = "members",
     params(("organization" = String, Path, description = "Its id or slug"), ListParams),
     responses((status = 200, body = Page<Invitation>, description = "A page")))]
@@ -114,7 +114,7 @@ async fn list_invitations(
     list(&read.app, tx, Some(organization.id), params).await
 }
 
-/// Lists the open invitations to roles of the platform, by mail address.
+/// Lists the open invitations to roles of the platform, by email address.
 #[utoipa::path(get, path = "/v1/platform/invitations", tag = "users", params(ListParams),
     responses((status = 200, body = Page<Invitation>, description = "A page")))]
 async fn list_platform_invitations(

@@ -52,7 +52,7 @@ async fn list_members(
 /// Gets a member of an organization.
 #[utoipa::path(get, path = "/v1/organizations/{organization}/members/{user}", tag = "members",
     params(("organization" = String, Path, description = "Its id or slug"),
-        ("user" = String, Path, description = "The user's id or mail address")),
+        ("user" = String, Path, description = "The user's id or email address")),
     responses((status = 200, body = Member, description = "The member", headers(("ETag")))))]
 async fn get_member(
     read: Read,
@@ -72,7 +72,7 @@ async fn get_member(
 /// the member has made.
 #[utoipa::path(patch, path = "/v1/organizations/{organization}/members/{user}", tag = "members",
     params(("organization" = String, Path, description = "Its id or slug"),
-        ("user" = String, Path, description = "The user's id or mail address"), WriteParams,
+        ("user" = String, Path, description = "The user's id or email address"), WriteParams,
         ("If-Match" = Option<String>, Header, description = "The `ETag` that was read")),
     request_body = MemberPatch,
     responses((status = 200, body = Member, description = "The member", headers(("ETag")))))]
@@ -117,7 +117,7 @@ async fn update_member(
 /// Every member may remove themselves. Only an owner removes owners, and the last owner stays (409).
 #[utoipa::path(delete, path = "/v1/organizations/{organization}/members/{user}", tag = "members",
     params(("organization" = String, Path, description = "Its id or slug"),
-        ("user" = String, Path, description = "The user's id or mail address"), WriteParams,
+        ("user" = String, Path, description = "The user's id or email address"), WriteParams,
         ("If-Match" = Option<String>, Header, description = "The `ETag` that was read")),
     responses((status = 204, description = "Removed")))]
 async fn delete_member(

@@ -36,7 +36,7 @@ pub(crate) fn resource() -> Resource {
     Resource::new(operations).with_path_part("user", name)
 }
 
-/// Lists all users, by mail address.
+/// Lists all users, by email address.
 #[utoipa::path(get, path = "/v1/platform/users", tag = "users", params(SearchParams),
     responses((status = 200, body = Page<User>, description = "A page")))]
 async fn list_users(
@@ -53,7 +53,7 @@ async fn list_users(
 
 /// Gets a user.
 #[utoipa::path(get, path = "/v1/platform/users/{user}", tag = "users",
-    params(("user" = String, Path, description = "The user's id or mail address")),
+    params(("user" = String, Path, description = "The user's id or email address")),
     responses((status = 200, body = User, description = "The user", headers(("ETag")))))]
 async fn get_user(read: Read, At(name): At<String>) -> Result<Response, ApiError> {
     let mut tx = read.begin(Scope::UsersRead).await?;
@@ -68,7 +68,7 @@ async fn get_user(read: Read, At(name): At<String>) -> Result<Response, ApiError
 ///
 /// A key gives or takes a role of the platform only if it has all scopes of that role, and does not expire.
 #[utoipa::path(patch, path = "/v1/platform/users/{user}", tag = "users",
-    params(("user" = String, Path, description = "The user's id or mail address"), WriteParams,
+    params(("user" = String, Path, description = "The user's id or email address"), WriteParams,
         ("If-Match" = Option<String>, Header, description = "The `ETag` that was read")),
     request_body = UserPatch,
     responses((status = 200, body = User, description = "The user", headers(("ETag")))))]
@@ -112,7 +112,7 @@ async fn update_user(
 ///
 /// The last owner of an organization gets 409: give it another owner first, or delete it. Entries of the audit log stay.
 #[utoipa::path(delete, path = "/v1/platform/users/{user}", tag = "users",
-    params(("user" = String, Path, description = "The user's id or mail address"), WriteParams,
+    params(("user" = String, Path, description = "The user's id or email address"), WriteParams,
         ("If-Match" = Option<String>, Header, description = "The `ETag` of the user that was read")),
     responses((status = 204, description = "Gone")))]
 async fn delete_user(
@@ -146,7 +146,7 @@ async fn delete_user(
 ///
 /// The caller needs all scopes of `platform-admin`, and a key must not expire.
 #[utoipa::path(delete, path = "/v1/platform/users/{user}/second-factor", tag = "users",
-    params(("user" = String, Path, description = "The user's id or mail address"), WriteParams,
+    params(("user" = String, Path, description = "The user's id or email address"), WriteParams,
         ("If-Match" = Option<String>, Header, description = "The `ETag` of the user that was read")),
     responses((status = 204, description = "Removed")))]
 async fn reset_second_factor(
@@ -194,7 +194,7 @@ async fn reset_second_factor(
 /// If the address is not verified, using the link also removes the user's identities, except those at an organization's own
 /// provider. The caller needs all scopes of `platform-admin`, and a key must not expire.
 #[utoipa::path(post, path = "/v1/platform/users/{user}/reset-link", tag = "users",
-    params(("user" = String, Path, description = "The user's id or mail address"), WriteParams),
+    params(("user" = String, Path, description = "The user's id or email address"), WriteParams),
     responses((status = 200, body = Link, description = "The link")))]
 async fn create_password_reset_link(
     write: Write,
@@ -209,7 +209,7 @@ async fn create_password_reset_link(
 /// Whoever has the link can sign in as the user once, within an hour. A user has at most 20 such links: a further one replaces the
 /// oldest. The audit log shows what the session does as done by the caller, and the session ends with the caller's key or role.
 #[utoipa::path(post, path = "/v1/platform/users/{user}/sign-in-link", tag = "users",
-    params(("user" = String, Path, description = "The user's id or mail address"), WriteParams),
+    params(("user" = String, Path, description = "The user's id or email address"), WriteParams),
     responses((status = 200, body = Link, description = "The link")))]
 async fn create_sign_in_link(
     write: Write,

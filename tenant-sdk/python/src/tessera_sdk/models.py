@@ -168,7 +168,7 @@ class AuditActor(TypedDict):
     id: NotRequired[str | None]
     """The id of the key or the user."""
     name: NotRequired[str | None]
-    """The name that the key had, or the mail address that the user had."""
+    """The name that the key had, or the email address that the user had."""
     type: str
     """`api_key`, `user`, or `system` for a job. Customers see the keys and users of the platform as `platform`.
     More may be added.
@@ -2067,7 +2067,7 @@ class Invitation(TypedDict):
     created_at: str
     """When it was created."""
     email: str
-    """The mail address of the person who is invited."""
+    """The email address of the person who is invited."""
     expires_at: str
     """Until when it can be used."""
     id: str
@@ -2090,7 +2090,7 @@ class InvitationCreate(TypedDict):
     """`POST /v1/organizations/{organization}/invitations`"""
 
     email: EmailAddress
-    """The mail address of the person to invite."""
+    """The email address of the person to invite."""
     role: MemberRole
     """The role that the person gets in the organization."""
     show_link: NotRequired[bool]
@@ -2308,7 +2308,7 @@ class LinkDescription(TypedDict):
     then `needs` nothing: its user signs in instead.
     """
     email: str
-    """The mail address of the person who is to use it."""
+    """The email address of the person who is to use it."""
     expires_at: str
     """Until when it can be used."""
     kind: LinkKind
@@ -2478,7 +2478,7 @@ class Me(TypedDict):
     created_at: str
     """When the account was created."""
     email: str
-    """The mail address with which the user signs in."""
+    """The email address with which the user signs in."""
     email_verified: bool
     """Whether the user has shown that mail to this address reaches them. If not, anybody may have chosen it."""
     has_password: bool
@@ -2520,7 +2520,7 @@ class Member(TypedDict):
     created_at: str
     """When the user joined."""
     email: str
-    """The user's mail address."""
+    """The user's email address."""
     email_verified: bool
     """Whether the user has shown that mail to this address reaches them."""
     has_second_factor: NotRequired[bool]
@@ -2640,7 +2640,7 @@ class NodeResources(TypedDict):
     cpu_millicores: NotRequired[ResourceUsage]
     """The CPU time of its process over five seconds, of the cores that it may use. 1,000 is one core."""
     disk_bytes: NotRequired[ResourceUsage]
-    """The file system of its data folder, including the files of other programs."""
+    """The file system of its data directory, including the files of other programs."""
     memory_bytes: NotRequired[ResourceUsage]
     """The resident memory of its process, of the machine's memory or the limit of its container or service."""
 
@@ -2730,7 +2730,7 @@ class OidcBegin(TypedDict):
 
     organization: NotRequired[DisplayName | None]
     """The name of the new organization, if this turns out to be a sign-up. Unless given, it is made from the
-    mail address.
+    email address.
     """
     provider: str
     """The name of an identity provider."""
@@ -2950,7 +2950,7 @@ class PasswordResetRequest(TypedDict):
     """`POST /v1/login/reset`"""
 
     email: EmailAddress
-    """The user's mail address."""
+    """The user's email address."""
 
 
 class PlanLimit(TypedDict):
@@ -3173,7 +3173,7 @@ class PlatformInvitationCreate(TypedDict):
     """`POST /v1/platform/invitations`"""
 
     email: EmailAddress
-    """The mail address of the person to invite."""
+    """The email address of the person to invite."""
     role: PlatformRole
     """The role that the person gets in the platform."""
     show_link: NotRequired[bool]
@@ -3877,7 +3877,7 @@ class SignIn(TypedDict):
     """`POST /v1/login`"""
 
     email: EmailAddress
-    """The user's mail address."""
+    """The user's email address."""
     password: Secret
     """The user's password."""
     second_factor_code: NotRequired[str | None]
@@ -3916,7 +3916,7 @@ class SignUpSettings(TypedDict):
     enabled: bool
     """Whether sign-up is open."""
     mail_domains: list[str]
-    """The domains that mail addresses may have. If there is none, every domain is allowed."""
+    """The domains that email addresses may have. If there is none, every domain is allowed."""
     other_plans: NotRequired[list[str]]
     """The other plans that it may choose, or change to."""
     plan: str
@@ -3935,7 +3935,7 @@ class SignUpSettingsPut(TypedDict):
     organization.
     """
     mail_domains: NotRequired[list[MailDomain]]
-    """The domains that mail addresses may have, without their subdomains. If there is none, every domain is
+    """The domains that email addresses may have, without their subdomains. If there is none, every domain is
     allowed.
     """
     other_plans: NotRequired[list[PlanName]]
@@ -4666,7 +4666,7 @@ class User(TypedDict):
     created_at: str
     """When the account was created."""
     email: str
-    """The mail address with which the user signs in."""
+    """The email address with which the user signs in."""
     email_verified: bool
     """Whether the user has shown that mail to this address reaches them. If not, anybody may have chosen it."""
     has_password: bool

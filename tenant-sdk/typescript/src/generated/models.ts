@@ -130,7 +130,7 @@ export interface AtLimit {
 export interface AuditActor {
   /** The id of the key or the user. */
   id?: string | null | undefined;
-  /** The name that the key had, or the mail address that the user had. */
+  /** The name that the key had, or the email address that the user had. */
   name?: string | null | undefined;
   /**
    * `api_key`, `user`, or `system` for a job. Customers see the keys and users of the platform as `platform`. More
@@ -1631,7 +1631,7 @@ export interface IntegrationWorker {
 export interface Invitation {
   /** When it was created. */
   created_at: string;
-  /** The mail address of the person who is invited. */
+  /** The email address of the person who is invited. */
   email: string;
   /** Until when it can be used. */
   expires_at: string;
@@ -1649,7 +1649,7 @@ export interface Invitation {
 
 /** `POST /v1/organizations/{organization}/invitations` */
 export interface InvitationCreate {
-  /** The mail address of the person to invite. */
+  /** The email address of the person to invite. */
   email: EmailAddress;
   /** The role that the person gets in the organization. */
   role: MemberRole;
@@ -1903,7 +1903,7 @@ export interface LinkDescription {
    * `needs` nothing: its user signs in instead.
    */
   account_exists: boolean;
-  /** The mail address of the person who is to use it. */
+  /** The email address of the person who is to use it. */
   email: string;
   /** Until when it can be used. */
   expires_at: string;
@@ -2055,7 +2055,7 @@ export interface Me {
   blocked: boolean;
   /** When the account was created. */
   created_at: string;
-  /** The mail address with which the user signs in. */
+  /** The email address with which the user signs in. */
   email: string;
   /** Whether the user has shown that mail to this address reaches them. If not, anybody may have chosen it. */
   email_verified: boolean;
@@ -2093,7 +2093,7 @@ export interface MePatch {
 export interface Member {
   /** When the user joined. */
   created_at: string;
-  /** The user's mail address. */
+  /** The user's email address. */
   email: string;
   /** Whether the user has shown that mail to this address reaches them. */
   email_verified: boolean;
@@ -2334,7 +2334,7 @@ export interface NodeData {
 export interface NodeResources {
   /** The CPU time of its process over five seconds, of the cores that it may use. 1,000 is one core. */
   cpu_millicores?: ResourceUsage | undefined;
-  /** The file system of its data folder, including the files of other programs. */
+  /** The file system of its data directory, including the files of other programs. */
   disk_bytes?: ResourceUsage | undefined;
   /** The resident memory of its process, of the machine's memory or the limit of its container or service. */
   memory_bytes?: ResourceUsage | undefined;
@@ -2374,7 +2374,7 @@ export interface OfferedProvider {
 /** `POST /v1/login/oidc` */
 export interface OidcBegin {
   /**
-   * The name of the new organization, if this turns out to be a sign-up. Unless given, it is made from the mail
+   * The name of the new organization, if this turns out to be a sign-up. Unless given, it is made from the email
    * address.
    */
   organization?: DisplayName | null | undefined;
@@ -2573,7 +2573,7 @@ export type Password = string;
 
 /** `POST /v1/login/reset` */
 export interface PasswordResetRequest {
-  /** The user's mail address. */
+  /** The user's email address. */
   email: EmailAddress;
 }
 
@@ -2765,7 +2765,7 @@ export interface PlanQuotas {
 
 /** `POST /v1/platform/invitations` */
 export interface PlatformInvitationCreate {
-  /** The mail address of the person to invite. */
+  /** The email address of the person to invite. */
   email: EmailAddress;
   /** The role that the person gets in the platform. */
   role: PlatformRole;
@@ -3605,7 +3605,7 @@ export type SharedSubscriptionsAvailable = "yes" | "no";
 
 /** `POST /v1/login` */
 export interface SignIn {
-  /** The user's mail address. */
+  /** The user's email address. */
   email: EmailAddress;
   /** The user's password. */
   password: Secret;
@@ -3645,7 +3645,7 @@ export interface SignUpSettings {
   config_revision?: number | null | undefined;
   /** Whether sign-up is open. */
   enabled: boolean;
-  /** The domains that mail addresses may have. If there is none, every domain is allowed. */
+  /** The domains that email addresses may have. If there is none, every domain is allowed. */
   mail_domains: string[];
   /** The other plans that it may choose, or change to. */
   other_plans?: string[] | undefined;
@@ -3661,7 +3661,7 @@ export interface SignUpSettings {
 export interface SignUpSettingsPut {
   /** Whether sign-up is open. That needs `--public-url`, and mail or a provider that is bound to no organization. */
   enabled: boolean;
-  /** The domains that mail addresses may have, without their subdomains. If there is none, every domain is allowed. */
+  /** The domains that email addresses may have, without their subdomains. If there is none, every domain is allowed. */
   mail_domains?: MailDomain[] | undefined;
   /** The other plans that it may choose, or change to. Organizations that exist keep their own list. */
   other_plans?: PlanName[] | undefined;
@@ -4391,7 +4391,7 @@ export interface User {
   blocked: boolean;
   /** When the account was created. */
   created_at: string;
-  /** The mail address with which the user signs in. */
+  /** The email address with which the user signs in. */
   email: string;
   /** Whether the user has shown that mail to this address reaches them. If not, anybody may have chosen it. */
   email_verified: boolean;

@@ -919,7 +919,7 @@ export class Operations {
   }
 
   /**
-   * Lists the open invitations of an organization, by mail address.
+   * Lists the open invitations of an organization, by email address.
    *
    * `GET /v1/organizations/{organization}/invitations`
    *
@@ -1125,7 +1125,7 @@ export class Operations {
    * `DELETE /v1/organizations/{organization}/members/{user}`
    *
    * @param organization Its id or slug.
-   * @param user The user's id or mail address.
+   * @param user The user's id or email address.
    */
   deleteMember(organization: string, user: string, options: DeleteMemberParams = {}): Promise<Result<undefined>> {
     const call: Call = {
@@ -1145,7 +1145,7 @@ export class Operations {
    * `GET /v1/organizations/{organization}/members/{user}`
    *
    * @param organization Its id or slug.
-   * @param user The user's id or mail address.
+   * @param user The user's id or email address.
    */
   getMember(organization: string, user: string, options: CallOptions = {}): Promise<Versioned<models.Member>> {
     const call: Call = {
@@ -1166,7 +1166,7 @@ export class Operations {
    * `PATCH /v1/organizations/{organization}/members/{user}`
    *
    * @param organization Its id or slug.
-   * @param user The user's id or mail address.
+   * @param user The user's id or email address.
    */
   updateMember(
     organization: string,
@@ -2089,7 +2089,7 @@ export class Operations {
   }
 
   /**
-   * Lists the open invitations to roles of the platform, by mail address.
+   * Lists the open invitations to roles of the platform, by email address.
    *
    * `GET /v1/platform/invitations`
    */
@@ -3001,7 +3001,7 @@ export class Operations {
   }
 
   /**
-   * Lists all users, by mail address.
+   * Lists all users, by email address.
    *
    * `GET /v1/platform/users`
    */
@@ -3024,7 +3024,7 @@ export class Operations {
    *
    * `DELETE /v1/platform/users/{user}`
    *
-   * @param user The user's id or mail address.
+   * @param user The user's id or email address.
    */
   deleteUser(user: string, options: DeleteUserParams = {}): Promise<Result<undefined>> {
     const call: Call = {
@@ -3043,7 +3043,7 @@ export class Operations {
    *
    * `GET /v1/platform/users/{user}`
    *
-   * @param user The user's id or mail address.
+   * @param user The user's id or email address.
    */
   getUser(user: string, options: CallOptions = {}): Promise<Versioned<models.User>> {
     const call: Call = {
@@ -3065,7 +3065,7 @@ export class Operations {
    *
    * `PATCH /v1/platform/users/{user}`
    *
-   * @param user The user's id or mail address.
+   * @param user The user's id or email address.
    */
   updateUser(user: string, body: models.UserPatch, options: UpdateUserParams = {}): Promise<Versioned<models.User>> {
     const call: Call = {
@@ -3091,7 +3091,7 @@ export class Operations {
    *
    * `POST /v1/platform/users/{user}/reset-link`
    *
-   * @param user The user's id or mail address.
+   * @param user The user's id or email address.
    */
   createPasswordResetLink(user: string, options: CreatePasswordResetLinkParams = {}): Promise<Result<models.Link>> {
     const call: Call = {
@@ -3115,7 +3115,7 @@ export class Operations {
    *
    * `DELETE /v1/platform/users/{user}/second-factor`
    *
-   * @param user The user's id or mail address.
+   * @param user The user's id or email address.
    */
   resetSecondFactor(user: string, options: ResetSecondFactorParams = {}): Promise<Result<undefined>> {
     const call: Call = {
@@ -3138,7 +3138,7 @@ export class Operations {
    *
    * `POST /v1/platform/users/{user}/sign-in-link`
    *
-   * @param user The user's id or mail address.
+   * @param user The user's id or email address.
    */
   createSignInLink(user: string, options: CreateSignInLinkParams = {}): Promise<Result<models.Link>> {
     const call: Call = {
@@ -6694,7 +6694,7 @@ export interface ListOrganizationsParams extends CallOptions {
   limit?: number | undefined;
   /** The `next_cursor` of the page before. */
   cursor?: string | undefined;
-  /** Only those that have this text, in upper or lower case, in their name or in their slug or mail address. */
+  /** Only those that have this text, in upper or lower case, in their name or in their slug or email address. */
   q?: string | undefined;
 }
 
@@ -7483,7 +7483,7 @@ export interface ListUsersParams extends CallOptions {
   limit?: number | undefined;
   /** The `next_cursor` of the page before. */
   cursor?: string | undefined;
-  /** Only those that have this text, in upper or lower case, in their name or in their slug or mail address. */
+  /** Only those that have this text, in upper or lower case, in their name or in their slug or email address. */
   q?: string | undefined;
 }
 

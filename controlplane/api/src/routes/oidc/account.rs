@@ -1,6 +1,6 @@
 //! Finds or creates the user for whom an identity provider has vouched.
 //!
-//! A user is known by issuer and subject, and never by mail address: whoever runs a provider can claim any address.
+//! A user is known by issuer and subject, and never by email address: whoever runs a provider can claim any address.
 
 use tessera_api_types::ErrorCode;
 use tessera_domain::text::{NAME_LEN_MAX, check_display};

@@ -28,7 +28,7 @@ func (*member) schema() schema.Schema {
 		Description: "A member of an organization. The person is invited, and again if the invitation expires or they leave.",
 		Attributes: attributes{
 			"organization_id": organizationReference(),
-			"email":           immutable("The person's mail address."),
+			"email":           immutable("The person's email address."),
 			"role":            schema.StringAttribute{Description: "viewer, developer, admin or owner.", Required: true},
 			"user_id":         schema.StringAttribute{Description: "The id of the user. Null until they have joined.", Computed: true},
 			"invitation_id":   schema.StringAttribute{Description: "The id of the open invitation.", Computed: true},

@@ -613,7 +613,7 @@ class AsyncOperations:
         Args:
             limit: Items at most: 1 to 500, 50 unless given.
             cursor: The `next_cursor` of the page before.
-            q: Only those that have this text, in upper or lower case, in their name or in their slug or mail address.
+            q: Only those that have this text, in upper or lower case, in their name or in their slug or email address.
         """
         call = Call(
             "GET",
@@ -985,7 +985,7 @@ class AsyncOperations:
         limit: int | None = None,
         cursor: str | None = None,
     ) -> AsyncPager[models.Invitation, models.Page[models.Invitation]]:
-        """Lists the open invitations of an organization, by mail address.
+        """Lists the open invitations of an organization, by email address.
 
         `GET /v1/organizations/{organization}/invitations`
 
@@ -1208,7 +1208,7 @@ class AsyncOperations:
 
         Args:
             organization: Its id or slug.
-            user: The user's id or mail address.
+            user: The user's id or email address.
             wait: `applied` waits up to five seconds until every live node has applied the write; 202 if one has not.
             if_match: The `ETag` that was read.
         """
@@ -1228,7 +1228,7 @@ class AsyncOperations:
 
         Args:
             organization: Its id or slug.
-            user: The user's id or mail address.
+            user: The user's id or email address.
         """
         call = Call("GET", ("v1", "organizations", organization, "members", user), is_repeatable=True)
         return await self._transport.send(call, read_versioned)
@@ -1252,7 +1252,7 @@ class AsyncOperations:
 
         Args:
             organization: Its id or slug.
-            user: The user's id or mail address.
+            user: The user's id or email address.
             wait: `applied` waits up to five seconds until every live node has applied the write; 202 if one has not.
             if_match: The `ETag` that was read.
             **body: The members of `MemberPatch`.
@@ -2255,7 +2255,7 @@ class AsyncOperations:
         limit: int | None = None,
         cursor: str | None = None,
     ) -> AsyncPager[models.Invitation, models.Page[models.Invitation]]:
-        """Lists the open invitations to roles of the platform, by mail address.
+        """Lists the open invitations to roles of the platform, by email address.
 
         `GET /v1/platform/invitations`
 
@@ -3268,14 +3268,14 @@ class AsyncOperations:
         cursor: str | None = None,
         q: str | None = None,
     ) -> AsyncPager[models.User, models.Page[models.User]]:
-        """Lists all users, by mail address.
+        """Lists all users, by email address.
 
         `GET /v1/platform/users`
 
         Args:
             limit: Items at most: 1 to 500, 50 unless given.
             cursor: The `next_cursor` of the page before.
-            q: Only those that have this text, in upper or lower case, in their name or in their slug or mail address.
+            q: Only those that have this text, in upper or lower case, in their name or in their slug or email address.
         """
         call = Call(
             "GET",
@@ -3301,7 +3301,7 @@ class AsyncOperations:
         `DELETE /v1/platform/users/{user}`
 
         Args:
-            user: The user's id or mail address.
+            user: The user's id or email address.
             wait: `applied` waits up to five seconds until every live node has applied the write; 202 if one has not.
             if_match: The `ETag` of the user that was read.
         """
@@ -3320,7 +3320,7 @@ class AsyncOperations:
         `GET /v1/platform/users/{user}`
 
         Args:
-            user: The user's id or mail address.
+            user: The user's id or email address.
         """
         call = Call("GET", ("v1", "platform", "users", user), is_repeatable=True)
         return await self._transport.send(call, read_versioned)
@@ -3344,7 +3344,7 @@ class AsyncOperations:
         `PATCH /v1/platform/users/{user}`
 
         Args:
-            user: The user's id or mail address.
+            user: The user's id or email address.
             wait: `applied` waits up to five seconds until every live node has applied the write; 202 if one has not.
             if_match: The `ETag` that was read.
             **body: The members of `UserPatch`.
@@ -3378,7 +3378,7 @@ class AsyncOperations:
         `POST /v1/platform/users/{user}/reset-link`
 
         Args:
-            user: The user's id or mail address.
+            user: The user's id or email address.
             wait: `applied` waits up to five seconds until every live node has applied the write; 202 if one has not.
             idempotency_key: Makes the request safe to repeat for 24 hours: the same key and body get the same answer.
         """
@@ -3409,7 +3409,7 @@ class AsyncOperations:
         `DELETE /v1/platform/users/{user}/second-factor`
 
         Args:
-            user: The user's id or mail address.
+            user: The user's id or email address.
             wait: `applied` waits up to five seconds until every live node has applied the write; 202 if one has not.
             if_match: The `ETag` of the user that was read.
         """
@@ -3439,7 +3439,7 @@ class AsyncOperations:
         `POST /v1/platform/users/{user}/sign-in-link`
 
         Args:
-            user: The user's id or mail address.
+            user: The user's id or email address.
             wait: `applied` waits up to five seconds until every live node has applied the write; 202 if one has not.
             idempotency_key: Makes the request safe to repeat for 24 hours: the same key and body get the same answer.
         """

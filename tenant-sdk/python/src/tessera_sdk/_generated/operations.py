@@ -585,7 +585,7 @@ class Operations:
         Args:
             limit: Items at most: 1 to 500, 50 unless given.
             cursor: The `next_cursor` of the page before.
-            q: Only those that have this text, in upper or lower case, in their name or in their slug or mail address.
+            q: Only those that have this text, in upper or lower case, in their name or in their slug or email address.
         """
         call = Call(
             "GET",
@@ -957,7 +957,7 @@ class Operations:
         limit: int | None = None,
         cursor: str | None = None,
     ) -> Pager[models.Invitation, models.Page[models.Invitation]]:
-        """Lists the open invitations of an organization, by mail address.
+        """Lists the open invitations of an organization, by email address.
 
         `GET /v1/organizations/{organization}/invitations`
 
@@ -1180,7 +1180,7 @@ class Operations:
 
         Args:
             organization: Its id or slug.
-            user: The user's id or mail address.
+            user: The user's id or email address.
             wait: `applied` waits up to five seconds until every live node has applied the write; 202 if one has not.
             if_match: The `ETag` that was read.
         """
@@ -1200,7 +1200,7 @@ class Operations:
 
         Args:
             organization: Its id or slug.
-            user: The user's id or mail address.
+            user: The user's id or email address.
         """
         call = Call("GET", ("v1", "organizations", organization, "members", user), is_repeatable=True)
         return self._transport.send(call, read_versioned)
@@ -1224,7 +1224,7 @@ class Operations:
 
         Args:
             organization: Its id or slug.
-            user: The user's id or mail address.
+            user: The user's id or email address.
             wait: `applied` waits up to five seconds until every live node has applied the write; 202 if one has not.
             if_match: The `ETag` that was read.
             **body: The members of `MemberPatch`.
@@ -2221,7 +2221,7 @@ class Operations:
         limit: int | None = None,
         cursor: str | None = None,
     ) -> Pager[models.Invitation, models.Page[models.Invitation]]:
-        """Lists the open invitations to roles of the platform, by mail address.
+        """Lists the open invitations to roles of the platform, by email address.
 
         `GET /v1/platform/invitations`
 
@@ -3225,14 +3225,14 @@ class Operations:
         cursor: str | None = None,
         q: str | None = None,
     ) -> Pager[models.User, models.Page[models.User]]:
-        """Lists all users, by mail address.
+        """Lists all users, by email address.
 
         `GET /v1/platform/users`
 
         Args:
             limit: Items at most: 1 to 500, 50 unless given.
             cursor: The `next_cursor` of the page before.
-            q: Only those that have this text, in upper or lower case, in their name or in their slug or mail address.
+            q: Only those that have this text, in upper or lower case, in their name or in their slug or email address.
         """
         call = Call(
             "GET",
@@ -3258,7 +3258,7 @@ class Operations:
         `DELETE /v1/platform/users/{user}`
 
         Args:
-            user: The user's id or mail address.
+            user: The user's id or email address.
             wait: `applied` waits up to five seconds until every live node has applied the write; 202 if one has not.
             if_match: The `ETag` of the user that was read.
         """
@@ -3277,7 +3277,7 @@ class Operations:
         `GET /v1/platform/users/{user}`
 
         Args:
-            user: The user's id or mail address.
+            user: The user's id or email address.
         """
         call = Call("GET", ("v1", "platform", "users", user), is_repeatable=True)
         return self._transport.send(call, read_versioned)
@@ -3301,7 +3301,7 @@ class Operations:
         `PATCH /v1/platform/users/{user}`
 
         Args:
-            user: The user's id or mail address.
+            user: The user's id or email address.
             wait: `applied` waits up to five seconds until every live node has applied the write; 202 if one has not.
             if_match: The `ETag` that was read.
             **body: The members of `UserPatch`.
@@ -3335,7 +3335,7 @@ class Operations:
         `POST /v1/platform/users/{user}/reset-link`
 
         Args:
-            user: The user's id or mail address.
+            user: The user's id or email address.
             wait: `applied` waits up to five seconds until every live node has applied the write; 202 if one has not.
             idempotency_key: Makes the request safe to repeat for 24 hours: the same key and body get the same answer.
         """
@@ -3366,7 +3366,7 @@ class Operations:
         `DELETE /v1/platform/users/{user}/second-factor`
 
         Args:
-            user: The user's id or mail address.
+            user: The user's id or email address.
             wait: `applied` waits up to five seconds until every live node has applied the write; 202 if one has not.
             if_match: The `ETag` of the user that was read.
         """
@@ -3396,7 +3396,7 @@ class Operations:
         `POST /v1/platform/users/{user}/sign-in-link`
 
         Args:
-            user: The user's id or mail address.
+            user: The user's id or email address.
             wait: `applied` waits up to five seconds until every live node has applied the write; 202 if one has not.
             idempotency_key: Makes the request safe to repeat for 24 hours: the same key and body get the same answer.
         """

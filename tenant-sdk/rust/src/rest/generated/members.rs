@@ -13,7 +13,7 @@ use crate::rest::versioned::Versioned;
 use crate::types;
 
 impl Api<'_> {
-    /// Lists the open invitations of an organization, by mail address.
+    /// Lists the open invitations of an organization, by email address.
     ///
     /// `GET /v1/organizations/{organization}/invitations`
     ///
@@ -105,7 +105,7 @@ impl Api<'_> {
     /// `DELETE /v1/organizations/{organization}/members/{user}`
     ///
     /// - `organization`: Its id or slug.
-    /// - `user`: The user's id or mail address.
+    /// - `user`: The user's id or email address.
     pub fn delete_member(self, organization: &str, user: &str) -> Call<(), DeleteMember> {
         let path = PathAndQuery::new(&["v1", "organizations", organization, "members", user]);
         Call::new(self.client, Method::DELETE, path, |_| Ok(())).at_most_once()
@@ -116,7 +116,7 @@ impl Api<'_> {
     /// `GET /v1/organizations/{organization}/members/{user}`
     ///
     /// - `organization`: Its id or slug.
-    /// - `user`: The user's id or mail address.
+    /// - `user`: The user's id or email address.
     pub fn get_member(
         self,
         organization: &str,
@@ -134,7 +134,7 @@ impl Api<'_> {
     /// `PATCH /v1/organizations/{organization}/members/{user}`
     ///
     /// - `organization`: Its id or slug.
-    /// - `user`: The user's id or mail address.
+    /// - `user`: The user's id or email address.
     pub fn update_member(
         self,
         organization: &str,

@@ -235,7 +235,7 @@ impl Api<'_> {
 pub enum ListOrganizations {}
 
 impl Listing<types::OrganizationDetails, ListOrganizations> {
-    /// Only those that have this text, in upper or lower case, in their name or in their slug or mail address.
+    /// Only those that have this text, in upper or lower case, in their name or in their slug or email address.
     pub fn q(self, q: &str) -> Self {
         self.with("q", q)
     }

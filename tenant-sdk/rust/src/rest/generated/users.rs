@@ -68,7 +68,7 @@ impl Api<'_> {
         Call::new(self.client, Method::PUT, path, Response::versioned).body(body)
     }
 
-    /// Lists the open invitations to roles of the platform, by mail address.
+    /// Lists the open invitations to roles of the platform, by email address.
     ///
     /// `GET /v1/platform/invitations`
     pub fn list_platform_invitations(self) -> Listing<types::Invitation, ListPlatformInvitations> {
@@ -159,7 +159,7 @@ impl Api<'_> {
         Call::new(self.client, Method::PUT, path, Response::versioned).body(body)
     }
 
-    /// Lists all users, by mail address.
+    /// Lists all users, by email address.
     ///
     /// `GET /v1/platform/users`
     pub fn list_users(self) -> Listing<types::User, ListUsers> {
@@ -174,7 +174,7 @@ impl Api<'_> {
     ///
     /// `DELETE /v1/platform/users/{user}`
     ///
-    /// - `user`: The user's id or mail address.
+    /// - `user`: The user's id or email address.
     pub fn delete_user(self, user: &str) -> Call<(), DeleteUser> {
         let path = PathAndQuery::new(&["v1", "platform", "users", user]);
         Call::new(self.client, Method::DELETE, path, |_| Ok(())).at_most_once()
@@ -184,7 +184,7 @@ impl Api<'_> {
     ///
     /// `GET /v1/platform/users/{user}`
     ///
-    /// - `user`: The user's id or mail address.
+    /// - `user`: The user's id or email address.
     pub fn get_user(self, user: &str) -> Call<Versioned<types::User>, GetUser> {
         let path = PathAndQuery::new(&["v1", "platform", "users", user]);
         Call::new(self.client, Method::GET, path, Response::versioned)
@@ -199,7 +199,7 @@ impl Api<'_> {
     ///
     /// `PATCH /v1/platform/users/{user}`
     ///
-    /// - `user`: The user's id or mail address.
+    /// - `user`: The user's id or email address.
     pub fn update_user(
         self,
         user: &str,
@@ -219,7 +219,7 @@ impl Api<'_> {
     ///
     /// `POST /v1/platform/users/{user}/reset-link`
     ///
-    /// - `user`: The user's id or mail address.
+    /// - `user`: The user's id or email address.
     pub fn create_password_reset_link(
         self,
         user: &str,
@@ -237,7 +237,7 @@ impl Api<'_> {
     ///
     /// `DELETE /v1/platform/users/{user}/second-factor`
     ///
-    /// - `user`: The user's id or mail address.
+    /// - `user`: The user's id or email address.
     pub fn reset_second_factor(self, user: &str) -> Call<(), ResetSecondFactor> {
         let path = PathAndQuery::new(&["v1", "platform", "users", user, "second-factor"]);
         Call::new(self.client, Method::DELETE, path, |_| Ok(())).at_most_once()
@@ -251,7 +251,7 @@ impl Api<'_> {
     ///
     /// `POST /v1/platform/users/{user}/sign-in-link`
     ///
-    /// - `user`: The user's id or mail address.
+    /// - `user`: The user's id or email address.
     pub fn create_sign_in_link(self, user: &str) -> Call<types::Link, CreateSignInLink> {
         let path = PathAndQuery::new(&["v1", "platform", "users", user, "sign-in-link"]);
         Call::new(self.client, Method::POST, path, Response::json)
@@ -330,7 +330,7 @@ impl TakesIfMatch for PutSignUpSettings {}
 pub enum ListUsers {}
 
 impl Listing<types::User, ListUsers> {
-    /// Only those that have this text, in upper or lower case, in their name or in their slug or mail address.
+    /// Only those that have this text, in upper or lower case, in their name or in their slug or email address.
     pub fn q(self, q: &str) -> Self {
         self.with("q", q)
     }
