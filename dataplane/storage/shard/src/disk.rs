@@ -6,6 +6,7 @@ pub(crate) mod database;
 mod direct;
 pub(crate) mod folder;
 pub(crate) mod freeing;
+pub(crate) mod guarded;
 pub(crate) mod identity;
 pub(crate) mod local;
 pub(crate) mod measure;
@@ -21,12 +22,13 @@ use std::path::Path;
 use std::sync::Arc;
 use std::time::Duration;
 
-use redb::{Builder, Database, DatabaseError, StorageBackend};
+use redb::{Builder, DatabaseError, StorageBackend};
 
 pub(crate) use self::direct::BLOCK_BYTES_MIN;
 use self::direct::DirectFile;
 use self::folder::{Format, folder_of, sync_names, write_format};
 use self::freeing::{free_behind, remove_then};
+use self::guarded::GuardedDatabase;
 use self::reserve::{Reserve, ReservedFile};
 use self::writeback::{PauseBudget, SyncSteps, Writeback};
 
@@ -110,8 +112,8 @@ impl Storage {
         path: &Path,
         builder: &Builder,
         writeback: Writeback,
-    ) -> Result<Database, DatabaseError> {
-        match self {
+    ) -> Result<GuardedDatabase, DatabaseError> {
+        let opened = match self {
             Self::Files(reserve) => {
                 let file = ReservedFile::new(open_real(path)?, reserve.clone(), writeback)?;
                 builder.create_with_backend(file)
@@ -120,7 +122,8 @@ impl Storage {
                 let file = disk.open(path)?;
                 builder.create_with_backend(Backend(file))
             }
-        }
+        };
+        opened.map(GuardedDatabase::from)
     }
 
     /// Opens a file that is not a database, and creates it if necessary.

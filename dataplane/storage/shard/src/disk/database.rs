@@ -10,6 +10,7 @@ use parking_lot::RwLock;
 use redb::{Builder, Database, ReadableDatabase as _, TableHandle as _};
 
 use crate::disk::Storage;
+use crate::disk::guarded::GuardedDatabase;
 use crate::disk::writeback::Writeback;
 use crate::error::{OpenError, RowError, catch_damage, shows_damage};
 
@@ -18,7 +19,7 @@ const TABLES: [&str; 4] = ["entries", "meta", "rows", "local"];
 
 /// An open database. Closing one clone closes all.
 #[derive(Debug, Clone)]
-pub(crate) struct SharedDatabase(Arc<RwLock<Option<Arc<Database>>>>);
+pub(crate) struct SharedDatabase(Arc<RwLock<Option<Arc<GuardedDatabase>>>>);
 
 impl SharedDatabase {
     /// Opens a file, and creates it if necessary. `begin` creates its tables. It is called at each
@@ -43,12 +44,12 @@ impl SharedDatabase {
     }
 
     /// `None` after it was closed.
-    pub(crate) fn get(&self) -> Option<Arc<Database>> {
+    pub(crate) fn get(&self) -> Option<Arc<GuardedDatabase>> {
         self.0.read().clone()
     }
 
     /// The database, for users that must end before it is closed.
-    pub(crate) fn get_open(&self) -> Result<Arc<Database>, RowError> {
+    pub(crate) fn get_open(&self) -> Result<Arc<GuardedDatabase>, RowError> {
         self.get()
             .ok_or_else(|| RowError::Storage("the database is closed".into()))
     }
@@ -74,7 +75,7 @@ pub(crate) fn open_file(
     path: &Path,
     builder: &Builder,
     writeback: Writeback,
-) -> Result<Database, OpenError> {
+) -> Result<GuardedDatabase, OpenError> {
     // redb panics on some files that are too short or have a wrong header.
     let open = AssertUnwindSafe(|| storage.open_database(path, builder, writeback));
     let opened = catch_unwind(open)

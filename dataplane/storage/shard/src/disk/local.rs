@@ -8,12 +8,13 @@ use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
 use parking_lot::RwLock;
-use redb::{Builder, Database, DatabaseError, Durability, ReadOnlyTable, ReadableDatabase as _};
+use redb::{Builder, DatabaseError, Durability, ReadOnlyTable, ReadableDatabase as _};
 
 use crate::disk::Storage;
 use crate::disk::bulk_write::write_rows;
 use crate::disk::checksum::{Definition, Tag, unseal};
 use crate::disk::folder::{folder_of, sync_names};
+use crate::disk::guarded::GuardedDatabase;
 use crate::disk::writeback::Writeback;
 use crate::machine::Visit;
 
@@ -48,7 +49,7 @@ pub enum LocalStoreError {
 pub struct LocalStore {
     /// The rows as of the last write, once somebody has read them. Opening them costs more than a lookup.
     current: RwLock<Option<Arc<Table>>>,
-    database: Database,
+    database: GuardedDatabase,
     /// The disk that contains the file.
     storage: Storage,
     folder: PathBuf,

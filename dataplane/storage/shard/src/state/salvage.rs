@@ -24,6 +24,7 @@ use crate::disk::Storage;
 use crate::disk::checksum::{Tag, insert_sealed};
 use crate::disk::database::open_file;
 use crate::disk::folder::{Folder, folder_of, stripe_path, sync_names};
+use crate::disk::guarded::GuardedDatabase;
 use crate::disk::writeback::Writeback;
 use crate::error::{OpenError, RowError};
 use crate::range::{ShardId, StoreKind};
@@ -133,7 +134,7 @@ impl DamagedFile {
         let (folder, new) = (folder_of(&self.path), self.path.with_extension("redb.new"));
         let failed = |source| OpenError::io(&self.path, source);
         fs::write(&new, []).map_err(failed)?;
-        self.copy(&open(&self.path)?, &open(&new)?)?;
+        self.copy(&*open(&self.path)?, &*open(&new)?)?;
         LostTenants::add(folder, self.kind, &self.lost).map_err(failed)?;
         // The file exists under its own name at every moment.
         if self.copy_path().exists() {
@@ -203,7 +204,7 @@ fn copy_path(path: &Path) -> PathBuf {
     path.with_extension("redb.damaged")
 }
 
-fn open(path: &Path) -> Result<Database, OpenError> {
+fn open(path: &Path) -> Result<GuardedDatabase, OpenError> {
     let mut builder = Builder::new();
     builder.set_cache_size(CACHE_BYTES);
     open_file(&Storage::files(), path, &builder, Writeback::AtCommit)

@@ -8,6 +8,7 @@ use redb::{
 };
 
 use super::*;
+use crate::disk::guarded::GuardedDatabase;
 use crate::disk::reserve::{Reserve, ReservedFile};
 use crate::disk::writeback::at_each_pause;
 use crate::disk::{STAT_BLOCK_BYTES, Storage, open_real};
@@ -48,7 +49,7 @@ impl Sizes {
 }
 
 /// A state file with ten rows of one tenant, and 24 MiB of another.
-fn state_file(path: &Path) -> Database {
+fn state_file(path: &Path) -> GuardedDatabase {
     let writeback = Writeback::InSteps(PauseBudget::default());
     let opened = Storage::files().open_database(path, &Builder::new(), writeback);
     let database = opened.unwrap();
