@@ -4,7 +4,7 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use tessera_shard::{ChangeError, Members, Shard};
+use tessera_shard::{ChangeError, Members, Shard, ShardStatus};
 use tessera_tenancy::NodeId;
 use tokio::time::{sleep, timeout};
 
@@ -25,7 +25,7 @@ enum Step {
     AddLearner(NodeId),
     Promote(NodeId),
     Remove(NodeId),
-    /// This leader must be removed, so another node must lead first.
+    /// This leader must be removed or has damaged data, so another node must lead.
     HandOver(NodeId),
 }
 
@@ -39,8 +39,10 @@ pub(crate) async fn run(world: Arc<World>) {
             };
             for shard in process.shards() {
                 let status = shard.status();
+                let away = || away_from_damage(&process, &status);
                 if status.is_leader
-                    && let Some(step) = next_step(&world, node.id(), &status.members)
+                    && let Some(step) =
+                        away().or_else(|| next_step(&world, node.id(), &status.members))
                 {
                     take(&world, &process, &shard, step).await;
                 }
@@ -143,6 +145,14 @@ async fn take(world: &World, process: &Process, shard: &Shard<Registers>, step: 
         world.journal.note("member", &[shard.id().as_u64()]);
         world.journal.count(FaultKind::MembersChanged);
     }
+}
+
+/// A node with damaged data may not lead, as in the layout of a real cluster. It could not send a snapshot to those behind.
+fn away_from_damage(process: &Process, shard: &ShardStatus) -> Option<Step> {
+    process.damage()?;
+    let mut voters = shard.members.voters.iter().copied();
+    let able = voters.find(|voter| shard.caught_up.contains(voter));
+    able.map(Step::HandOver)
 }
 
 /// Missing members are added first. Then the others are removed.

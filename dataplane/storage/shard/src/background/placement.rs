@@ -180,8 +180,10 @@ impl<'a> Range<'a> {
         let to = self.next_leader(leader)?;
         let (shard, own) = (self.shard, self.layout.placement(leader)?);
         // A new leader of routes gives every node session a full lease again. The devices of a dead voter wait for its end.
+        // But a leader with a bad disk may be why a voter is behind: it cannot send a snapshot with a damaged row.
         let follows = |voter: &NodeId| *voter == leader || shard.caught_up.contains(voter);
-        if shard.kind == StoreKind::Dist && !shard.members.voters.iter().all(follows) {
+        let has_voter_behind = !shard.members.voters.iter().all(follows);
+        if shard.kind == StoreKind::Dist && has_voter_behind && own.may_lead {
             return None;
         }
         // Only the leader of sessions needs the other stores: it publishes wills.

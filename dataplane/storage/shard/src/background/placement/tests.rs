@@ -517,3 +517,13 @@ fn the_leader_of_routes_stays_while_a_voter_is_down() {
         assert_eq!(cluster.leads(NodeId(1), &[1, 2, 3].map(NodeId)), leads);
     }
 }
+
+#[test]
+fn a_leader_of_routes_with_a_bad_disk_hands_over_also_while_a_voter_is_behind() {
+    let mut cluster = one_range((1..=3).map(active).collect());
+    cluster.ranges[0].kind = StoreKind::Dist;
+    cluster.placements[0].may_lead = false;
+    cluster.placements[2].is_reachable = false;
+    cluster.settle();
+    assert_eq!(cluster.leads(NodeId(2), &[1, 2, 3].map(NodeId)), 1);
+}
