@@ -6,8 +6,8 @@ use tokio::time::Instant;
 use super::*;
 use crate::service::node::Stop;
 
-/// Each run kills each node once.
-const SEEDS: std::ops::Range<u64> = 1..4;
+/// Each seed kills each node once. `TESSERA_FAILOVER_SEEDS=200` runs more.
+const SEEDS: u64 = 3;
 /// The others have gone on long before the node is back.
 const AWAY: Duration = Duration::from_secs(6);
 const PUBACK_MAX: Duration = Duration::from_millis(300);
@@ -16,8 +16,13 @@ const TAKEOVER: std::ops::Range<Duration> =
     Duration::from_millis(750)..Duration::from_millis(1_300);
 
 #[test]
+#[expect(
+    clippy::disallowed_methods,
+    reason = "no run depends on the number of runs"
+)]
 fn after_a_kill_the_others_go_on_at_once_and_its_devices_when_its_lease_is_over() {
-    for seed in SEEDS {
+    let seeds = std::env::var("TESSERA_FAILOVER_SEEDS").map_or(SEEDS, |text| text.parse().unwrap());
+    for seed in 1..=seeds {
         on_plan(Plan::plain(seed, 3), async |nodes| {
             for killed in 0..3 {
                 let tenant = nodes.new_tenant(ProtocolVersion::V5)?;
@@ -28,7 +33,8 @@ fn after_a_kill_the_others_go_on_at_once_and_its_devices_when_its_lease_is_over(
                     publishers.push(tenant.device(node, &node.to_string()).await?);
                 }
                 let _former = tenant.stored(killed, "moving").await?;
-                sleep(MOMENT * u32::try_from(seed)?).await;
+                // The kills fall into all phases of heartbeats and renewals.
+                sleep(Duration::from_millis(seed * 193 % 1_000)).await;
                 nodes.world.nodes[killed].request_stop(Stop::Kill, AWAY);
                 let died = Instant::now();
                 sleep(Duration::from_millis(1)).await;
