@@ -289,7 +289,9 @@ impl FanOut {
         if self.done == 0 && !state.dist.holds_lease(tenant.id) {
             self.is_blocked = self.can_wait;
             if !self.can_wait {
-                self.routed = without_lease(publication);
+                // Without its lease this node may not know all receivers, so none of them gets the message.
+                let failed = StoreFuture::failed(Transient::NoLease);
+                self.routed.store_futures.push(failed);
             }
             return !self.can_wait;
         }
@@ -356,17 +358,6 @@ fn needs_inbox(message: &Message, targets: &Targets) -> bool {
     message.qos > Qos::AtMostOnce
         && (!targets.inboxes.is_empty()
             || targets.groups.iter().any(|group| !group.stored.is_empty()))
-}
-
-/// Without its lease this node may not know all receivers, so none of them gets the message. A will fails at QoS 0 too,
-/// because it would be forgotten otherwise.
-fn without_lease(publication: &Publication) -> Routed {
-    let mut routed = Routed::default();
-    if publication.message.qos > Qos::AtMostOnce || publication.will().is_some() {
-        let failed = StoreFuture::failed(Transient::NoLease);
-        routed.store_futures.push(failed);
-    }
-    routed
 }
 
 /// How far one turn goes.

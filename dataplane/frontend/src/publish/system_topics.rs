@@ -284,6 +284,9 @@ async fn publish_to(state: &Arc<FrontendState>, tenant: &Arc<Tenant>, origin: Or
         if figures.is_none() {
             refresh_figures(state, tenant).await;
         }
+        if !state.dist.until_leased(tenant.id).await {
+            return;
+        }
         let figures = figures.get_or_insert_with(|| Figures::read(state, tenant));
         let publication = Publication {
             message: Message::new(topic.clone(), value(figures)),

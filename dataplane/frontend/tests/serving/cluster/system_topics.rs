@@ -1,8 +1,10 @@
 //! The topics below `$SYS/broker/` have the figures of all nodes.
 
 use std::collections::BTreeMap;
+use std::time::Duration;
 
 use tessera_mqtt::{Packet, Qos, Subscribe, SubscribeFilter, SubscriptionOptions};
+use tokio::time::{Instant, sleep};
 
 use super::nodes::Cluster;
 use crate::client::{Hello, id, text};
@@ -57,5 +59,30 @@ async fn the_clients_and_messages_of_other_nodes_are_counted() {
         }
     }
     drop(devices);
+    cluster.stop().await;
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_value_that_is_due_while_the_lease_has_lapsed_is_sent_when_the_lease_is_back() {
+    let (cluster, tenant) = (Cluster::start().await, tenant_id(ACME));
+    let leads = |node: &u64| {
+        let shards = cluster.stores(*node).dist.shards();
+        shards.iter().any(|one| one.has(tenant) && one.is_leader)
+    };
+    let node = (1..=3).find(|node| !leads(node)).unwrap();
+    let mut monitor = cluster.connected(node, &Hello::new(ACME, "monitor")).await;
+    monitor
+        .subscribe("$SYS/broker/uptime", Qos::AtMostOnce)
+        .await;
+    while monitor.receive().await.retain {}
+    // The next value is due in ten seconds, and the one after it in twenty.
+    let sent = Instant::now();
+    sleep(Duration::from_secs(9)).await;
+    cluster.deafen(node);
+    sleep(Duration::from_secs(2)).await;
+    assert!(!cluster.stores(node).dist.holds_lease(tenant));
+    cluster.heal();
+    monitor.receive().await;
+    assert!(sent.elapsed() < Duration::from_secs(15));
     cluster.stop().await;
 }

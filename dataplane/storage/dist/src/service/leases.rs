@@ -271,6 +271,19 @@ impl Dist {
         }
     }
 
+    /// Waits until this node [holds its lease](Self::holds_lease) for a tenant. `false`: it has lost
+    /// [contact](Self::is_in_contact) instead, and so ends the tenant's connections.
+    pub async fn until_leased(&self, tenant: TenantId) -> bool {
+        while !self.holds_lease(tenant) {
+            if !self.is_in_contact(tenant) {
+                return false;
+            }
+            // Nothing tells of the end of contact.
+            let _is_late = timeout(RENEW_EVERY, self.renewed()).await;
+        }
+        true
+    }
+
     /// Ends the sessions of this node, so that nobody waits until its leases are over. For a node that stops.
     pub async fn end_own_sessions(&self) -> Result<(), RouteError> {
         let open = self.own.lose_all();

@@ -31,7 +31,7 @@ impl Members for InMemory<'_> {
 }
 
 /// Gives a message that `client` did not acknowledge, and which has left, to another member of the shared
-/// subscription. Without another member the subscription has ended, and the message is dropped.
+/// subscription. It is dropped and counted if there is none, or if none can be reached.
 pub(crate) async fn return_loan(
     state: &Arc<FrontendState>,
     tenant: &Arc<Tenant>,
@@ -51,12 +51,6 @@ pub(crate) async fn return_loan(
     let targets = Targets::find(tenant, &message.topic, origin).await;
     let mut groups = targets.unwrap_or_default().groups;
     groups.retain(|group| group.filter == terms.filter);
-    if groups.is_empty() {
-        let affected = Affected::new(&client, &message.topic);
-        tenant
-            .counts
-            .add_dropped(DropReason::SessionEnded, 1, affected);
-    }
     let publication = Publication {
         message: Message {
             retain: false,
@@ -67,10 +61,19 @@ pub(crate) async fn return_loan(
         origin: None,
         refusable: false,
     };
+    let mut is_given = false;
     for group in groups {
-        if let Err(error) = give_to_group(state, tenant, &publication, group).await {
-            tracing::warn!(tenant = %tenant.id, %error, "a message that a member of a shared subscription \
-                did not acknowledge reaches no other member");
+        match give_to_group(state, tenant, &publication, group).await {
+            Ok(()) => is_given = true,
+            Err(error) => {
+                tracing::warn!(tenant = %tenant.id, %error, "a message that a member of a shared subscription \
+                    did not acknowledge reaches no other member");
+            }
         }
+    }
+    if !is_given {
+        let affected = Affected::new(&client, &publication.message.topic);
+        let counts = &tenant.counts;
+        counts.add_dropped(DropReason::SessionEnded, 1, affected);
     }
 }
