@@ -44,40 +44,49 @@ impl Drop for GuardedDatabase {
 
 #[cfg(test)]
 mod tests {
-    use std::fs;
-    use std::os::unix::fs::FileExt as _;
-    use std::path::Path;
+    use std::io;
+    use std::sync::Arc;
+    use std::sync::atomic::{AtomicBool, Ordering};
 
-    use redb::{Builder, TableDefinition};
+    use redb::StorageBackend;
+    use redb::backends::InMemoryBackend;
 
     use super::*;
 
-    /// An open database in which the names of redb's own types are no longer UTF-8.
-    fn damaged(path: &Path) -> Database {
-        let database = Builder::new().set_cache_size(0).create(path).unwrap();
-        for key in 0..3 {
-            let txn = database.begin_write().unwrap();
-            let table = txn.open_table(TableDefinition::<u8, u8>::new("rows"));
-            table.unwrap().insert(key, key).unwrap();
-            txn.commit().unwrap();
+    /// Stands for a damaged page. Whether a commit meets a real one depends on what redb has cached.
+    #[derive(Debug)]
+    struct Panicking(InMemoryBackend, Arc<AtomicBool>);
+
+    impl StorageBackend for Panicking {
+        fn len(&self) -> io::Result<u64> {
+            self.0.len()
         }
-        let file = fs::OpenOptions::new().write(true).open(path).unwrap();
-        for (at, window) in (0..).zip(fs::read(path).unwrap().windows(6)) {
-            if window == b"redb::" {
-                file.write_all_at(&[0xff], at).unwrap();
-            }
+
+        fn read(&self, offset: u64, out: &mut [u8]) -> io::Result<()> {
+            self.0.read(offset, out)
         }
-        database
+
+        fn set_len(&self, len: u64) -> io::Result<()> {
+            self.0.set_len(len)
+        }
+
+        fn sync_data(&self) -> io::Result<()> {
+            assert!(!self.1.swap(false, Ordering::Relaxed), "damaged");
+            Ok(())
+        }
+
+        fn write(&self, offset: u64, data: &[u8]) -> io::Result<()> {
+            self.0.write(offset, data)
+        }
     }
 
     #[test]
-    fn closing_a_damaged_file_does_not_panic_and_frees_its_lock() {
-        let folder = tempfile::tempdir().unwrap();
-        let bare = damaged(&folder.path().join("bare"));
-        assert!(catch_unwind(AssertUnwindSafe(|| drop(bare))).is_err());
-
-        let path = folder.path().join("guarded");
-        drop(GuardedDatabase::from(damaged(&path)));
-        fs::File::open(path).unwrap().try_lock().unwrap();
+    fn a_panic_in_the_last_commit_does_not_reach_the_task_that_closes() {
+        let will_panic = Arc::new(AtomicBool::new(false));
+        let backend = Panicking(InMemoryBackend::new(), Arc::clone(&will_panic));
+        let database = Database::builder().create_with_backend(backend).unwrap();
+        will_panic.store(true, Ordering::Relaxed);
+        drop(GuardedDatabase::from(database));
+        assert!(!will_panic.load(Ordering::Relaxed), "it has not committed");
     }
 }
