@@ -170,7 +170,7 @@ impl PostgresqlTarget {
         parts.join(".")
     }
 
-    /// The statement that creates the table, unless it exists: several integrations may share one.
+    /// The statement that creates the table.
     pub fn create_table_sql(&self) -> String {
         let columns = [
             "id text primary key",
@@ -187,7 +187,7 @@ impl PostgresqlTarget {
             "tenant_id text",
         ];
         format!(
-            "create table if not exists {} (\n  {}\n);",
+            "create table {} (\n  {}\n);",
             self.quoted_table(),
             columns.join(",\n  ")
         )

@@ -162,9 +162,8 @@ impl Setup {
         let integration = self.rig.call("get_integration", NAME).await;
         let table = integration["create_table_sql"].as_str().unwrap();
         let database = self.postgres.database(name);
-        // A second integration with the same table repeats the statement.
         let statements = format!(
-            "{table} {table} alter table mqtt_messages add arrival bigint generated always as identity; \
+            "{table} alter table mqtt_messages add arrival bigint generated always as identity; \
              grant insert on mqtt_messages to writer; {changes}"
         );
         database.sql(&statements).unwrap();

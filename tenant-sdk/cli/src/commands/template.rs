@@ -176,7 +176,7 @@ impl Templates {
         let found = self.read(name).await?.integrations.remove(integration);
         let sql = found.and_then(|found| found.create_table_sql);
         let missing = || format!("template {name} has no PostgreSQL integration {integration}");
-        print_text(&(sql.with_context(missing)? + "\n"))
+        print_text(&(repeatable(&sql.with_context(missing)?) + "\n"))
     }
 
     async fn test(&self, name: &str, only: Option<String>) -> anyhow::Result<()> {
@@ -230,5 +230,23 @@ impl Templates {
         done.with_context(|| format!("deleting template {name}"))?;
         note("deleted");
         Ok(())
+    }
+}
+
+/// The statement, made harmless where the table exists: templates usually share one, and their set-up is run again.
+fn repeatable(create_table: &str) -> String {
+    create_table.replacen("create table ", "create table if not exists ", 1)
+}
+
+#[cfg(test)]
+mod tests {
+    use tessera_api_types::PostgresqlTarget;
+
+    #[test]
+    fn the_sql_of_a_template_leaves_an_existing_table_alone() {
+        let target = r#"{"host": "h", "database": "d", "username": "u", "table": "t"}"#;
+        let target: PostgresqlTarget = serde_json::from_str(target).unwrap();
+        let sql = super::repeatable(&target.create_table_sql());
+        assert!(sql.starts_with(r#"create table if not exists "t" ("#));
     }
 }

@@ -97,7 +97,7 @@ func TestAccIntegrationTargets(t *testing.T) {
 		imported,
 		// The API demands the password again for this change.
 		i.integrationStep(config("postgresql", postgresql+`, tls = false, table = "a.b"`, address.Port), plancheck.ResourceActionUpdate,
-			hasPassword, resource.TestMatchResourceAttr(theIntegration, "create_table_sql", message(`create table if not exists "a"."b"`))),
+			hasPassword, resource.TestMatchResourceAttr(theIntegration, "create_table_sql", message(`create table "a"."b"`))),
 		i.integrationStep(config("kafka", `brokers = [%q], topic = "t", sasl_mechanism = "scram_sha_512"`, address),
 			plancheck.ResourceActionReplace, hasPassword),
 		imported,
