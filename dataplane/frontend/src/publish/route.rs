@@ -316,14 +316,14 @@ impl FanOut {
             queues_qos0,
             now,
             may_share_command: span.is_interleaved || targets.len() <= RECEIVERS_PER_TURN,
-            deferred_wakeups: Vec::new(),
+            deferred_wakeups: self.terms.is_in_burst.then(Vec::new),
             fan_out: self,
         };
         let is_over = walk.turn(targets, span);
-        if !walk.deferred_wakeups.is_empty() {
-            tenant
-                .deferred_wakeups
-                .add(walk.deferred_wakeups, &state.tasks);
+        if let Some(wakeups) = walk.deferred_wakeups
+            && !wakeups.is_empty()
+        {
+            tenant.deferred_wakeups.add(wakeups, &state.tasks);
         }
         is_over
     }
@@ -381,7 +381,8 @@ struct Walk<'a> {
     now: Duration,
     /// Whether the copies for stored queues may go into the tenant's open batch.
     may_share_command: bool,
-    deferred_wakeups: Vec<Arc<Outbox>>,
+    /// The sessions of this node that are woken after the burst. `None`: the message is not part of one.
+    deferred_wakeups: Option<Vec<Arc<Outbox>>>,
     fan_out: &'a mut FanOut,
 }
 
@@ -440,18 +441,24 @@ impl Walk<'_> {
 
     /// Hands the message to the receiver at this position: first come sessions of this node, then stored queues,
     /// other nodes, and shared subscriptions.
+    #[inline(always)]
     fn give_to(&mut self, targets: &Targets, at: usize) {
+        match targets.local.get(at) {
+            Some(target) => {
+                self.local(target);
+            }
+            None => self.give_to_other(targets, at - targets.local.len()),
+        }
+    }
+
+    /// The same for the receivers after the sessions of this node, which `at` does not count.
+    fn give_to_other(&mut self, targets: &Targets, at: usize) {
         let Targets {
-            local,
             inboxes,
             nodes,
             groups,
             ..
         } = targets;
-        let Some(at) = at.checked_sub(local.len()) else {
-            self.local(&local[at]);
-            return;
-        };
         let Some(at) = at.checked_sub(inboxes.len()) else {
             self.inbox(&inboxes[at], None);
             return;

@@ -77,7 +77,7 @@ impl Walk<'_> {
             queues_qos0: false,
             now: self.now,
             may_share_command: false,
-            deferred_wakeups: Vec::new(),
+            deferred_wakeups: None,
             fan_out: &mut *self.fan_out,
         };
         let outcome = walk.direct(target, retain, share);

@@ -23,10 +23,11 @@ impl Walk<'_> {
             expires_at,
             ..
         } = self.publication;
-        let delivery = if self.fan_out.terms.is_in_burst && target.loan.is_none() {
-            target.deliver_in_burst(message, *expires_at, self.now, &mut self.deferred_wakeups)
-        } else {
-            target.deliver(message, *expires_at, self.now)
+        let delivery = match &mut self.deferred_wakeups {
+            Some(wakeups) if target.loan.is_none() => {
+                target.deliver_in_burst(message, *expires_at, self.now, wakeups)
+            }
+            _ => target.deliver(message, *expires_at, self.now),
         };
         match delivery {
             Delivery::WouldOverflow => {

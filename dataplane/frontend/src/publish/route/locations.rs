@@ -22,7 +22,7 @@ pub(crate) fn locate(tenant: &Tenant, qos: Qos, targets: &Targets, span: Range<u
 
 /// The same, but it leaves integrations out if they [queue QoS 0](super::backlog): the publisher of such a message must not
 /// wait for the inbox. A group has the message in its own queue then.
-#[inline]
+#[inline(always)]
 pub(super) fn locate_except_backlogs(
     tenant: &Tenant,
     (qos, queues_qos0): (Qos, bool),

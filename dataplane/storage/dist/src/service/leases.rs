@@ -98,19 +98,18 @@ impl Dist {
     /// session was open then. So a node whose session began later must know all earlier routes.
     #[inline]
     pub fn holds_lease(&self, tenant: TenantId) -> bool {
-        self.has_contact_for(tenant, CONTACT.saturating_sub(LEASE))
+        self.leases.is_none() || self.has_contact_for(tenant, CONTACT.saturating_sub(LEASE))
     }
 
     /// Whether this node admits devices and requests of a tenant. If its lease has lapsed, they wait for the next renewal.
     pub fn is_in_contact(&self, tenant: TenantId) -> bool {
-        self.has_contact_for(tenant, Duration::ZERO)
+        self.leases.is_none() || self.has_contact_for(tenant, Duration::ZERO)
     }
 
-    #[inline]
     fn has_contact_for(&self, tenant: TenantId, further: Duration) -> bool {
         let shows = |session| self.read_sessions(tenant, |all| all.is_live(session)) == Some(true);
-        let session = || self.session_in_contact(tenant.as_bytes(), further);
-        self.leases.is_none() || session().is_some_and(shows)
+        let session = self.session_in_contact(tenant.as_bytes(), further);
+        session.is_some_and(shows)
     }
 
     /// The shards with whose leaders this node [is in contact](Self::is_in_contact), in key order.
