@@ -36,6 +36,8 @@ impl ClusterLevel {
     pub const TEMPLATES: Self = Self(6);
     /// All nodes have short leases, so a leader need not wait long for one whose process is gone.
     pub const SHORT_LEASES: Self = Self(6);
+    /// An acknowledgement that needs several steps keeps the stored PUBREC of each message that is still in the queue.
+    pub const KEPT_MARKS: Self = Self(6);
     /// The highest level that this version knows.
     pub const LATEST: Self = Self(6);
 }

@@ -268,6 +268,7 @@ fn only_passes_messages(command: &Command<'_>, effects: &Effects) -> bool {
         Command::Insert(_)
             | Command::InsertAll(_)
             | Command::Acknowledge { .. }
+            | Command::AcknowledgeKeepingMarks(_)
             | Command::AcknowledgeAll(_)
     );
     passes_messages && effects.incidents.is_empty() && !effects.has_changed_log
@@ -372,6 +373,7 @@ fn dispatch(change: &mut Change<'_>, command: &Command<'_>) -> Result<Reply, Row
         Command::DropQueued(request) => overflow::drop_queued(change, request),
         Command::TakeShared(take) => share::take(change, take),
         Command::Acknowledge { fence, below } => acknowledge::acknowledge(change, *fence, *below),
+        Command::AcknowledgeKeepingMarks(one) => acknowledge::keeping_marks(change, *one),
         Command::AcknowledgeAll(all) => acknowledge::acknowledge_all(change, all),
         Command::Mark {
             fence,

@@ -107,8 +107,12 @@ pub(crate) enum Command<'a> {
     RemoveParts,
     /// Moves messages from a shared queue to the queue of a member.
     TakeShared(TakeShared<'a>),
-    /// All messages with a smaller sequence number are acknowledged.
+    /// All messages with a smaller sequence number are acknowledged. The first step removes their marks, also if it leaves
+    /// some of the messages to the next one.
     Acknowledge { fence: Fence<'a>, below: u64 },
+    /// The same, but a message keeps its mark while it is in the queue. Otherwise an owner that attaches between two steps
+    /// would send a QoS 2 message again. Needs [`ClusterLevel::KEPT_MARKS`](tessera_tenancy::ClusterLevel::KEPT_MARKS).
+    AcknowledgeKeepingMarks(Acknowledged<'a>),
     /// The same for several sessions, but it removes no marks. Needs
     /// [`StoredForm::AcknowledgeAll`](tessera_tenancy::StoredForm::AcknowledgeAll).
     AcknowledgeAll(Vec<Acknowledged<'a>>),
@@ -217,7 +221,7 @@ pub(crate) struct Qos2Packet<'a> {
     pub(crate) checksum: u32,
 }
 
-/// One session of [`Command::AcknowledgeAll`].
+/// How far the client of one session has acknowledged its messages.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) struct Acknowledged<'a> {
     pub(crate) fence: Fence<'a>,
@@ -288,6 +292,7 @@ impl Command<'_> {
             | Self::Confirm { .. }
             | Self::TakeShared(_)
             | Self::Acknowledge { .. }
+            | Self::AcknowledgeKeepingMarks(_)
             | Self::AcknowledgeAll(_)
             | Self::DropQueued(_)
             | Self::Mark { .. }

@@ -15,7 +15,7 @@
 //! 5. The connection reads its queue with `fetch` in `service/owner.rs` (`query.rs` reads the rows)
 //!    and sends the messages. If the client is online when a message arrives, the store calls
 //!    `Owner::available` first, and the fetch gets the message from its commit (`handoff.rs`).
-//! 6. The client acknowledges. `service/acknowledge.rs` sends `Command::Acknowledge`, mostly a little
+//! 6. The client acknowledges. `service/acknowledge.rs` sends that to the shard, mostly a little
 //!    later together with those of other sessions. `apply/acknowledge.rs` removes the messages from
 //!    the queue. A block is removed with the last batch that refers to it.
 //!

@@ -20,13 +20,32 @@ pub(super) fn acknowledge(
     fence: Fence<'_>,
     below: u64,
 ) -> Result<Reply, RowError> {
+    acknowledge_step(change, fence, below, |_cursor| u64::MAX)
+}
+
+/// The same, but the messages that this step leaves in the queue keep their marks.
+pub(super) fn keeping_marks(
+    change: &mut Change<'_>,
+    Acknowledged { fence, below }: Acknowledged<'_>,
+) -> Result<Reply, RowError> {
+    acknowledge_step(change, fence, below, |cursor| cursor)
+}
+
+/// `marks_kept_from` gets the cursor after this step.
+fn acknowledge_step(
+    change: &mut Change<'_>,
+    fence: Fence<'_>,
+    below: u64,
+    marks_kept_from: fn(u64) -> u64,
+) -> Result<Reply, RowError> {
     let Some(mut row) = change.owned(fence)? else {
         return Ok(Reply::Stale);
     };
     let before = row;
     let below = below.min(row.next);
     let more_batches = acknowledge_batches(change, fence.client, &mut row, below)?;
-    let more_marks = forget_marks(change, row.prefix(fence.client), below)?;
+    let marks_below = below.min(marks_kept_from(row.cursor));
+    let more_marks = forget_marks(change, row.prefix(fence.client), marks_below)?;
     row.sent_below = row.sent_below.max(row.cursor);
     if row != before {
         change.put_session(fence.client, &row);

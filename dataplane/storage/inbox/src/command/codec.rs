@@ -17,8 +17,8 @@ use super::fields::{
 };
 use super::subscriptions::{read_some, write_filters, write_remove_ended, write_subscribe};
 use super::{
-    Attach, Command, DropQueued, Fence, Insert, IntegrationCommand, LogCommand, NewSubscription,
-    PartitionCommand, Qos2Packet, StoreSession, TakeShared, kind,
+    Acknowledged, Attach, Command, DropQueued, Fence, Insert, IntegrationCommand, LogCommand,
+    NewSubscription, PartitionCommand, Qos2Packet, StoreSession, TakeShared, kind,
 };
 use crate::bounds::QOS2_STEPS_MAX;
 use crate::rows::Mark;
@@ -109,6 +109,7 @@ impl<'a> Command<'a> {
             Self::DropQueued(request) => request.write(out.u8(kind::DROP_QUEUED)),
             Self::TakeShared(take) => take.write(out.u8(kind::TAKE_SHARED)),
             Self::Acknowledge { fence, below } => write_acknowledge(out, *fence, *below),
+            Self::AcknowledgeKeepingMarks(one) => write_keeping_marks(out, one),
             Self::AcknowledgeAll(all) => write_acknowledged(out, all),
             Self::Mark {
                 fence,
@@ -179,6 +180,11 @@ fn write_acknowledge(out: &mut Writer, fence: Fence<'_>, below: u64) {
     fence.write(out.u8(kind::ACKNOWLEDGE)).varint(below);
 }
 
+fn write_keeping_marks(out: &mut Writer, one: &Acknowledged<'_>) {
+    let out = one.fence.write(out.u8(kind::ACKNOWLEDGE_KEEPING_MARKS));
+    out.varint(one.below);
+}
+
 fn write_mark(out: &mut Writer, fence: Fence<'_>, sequence: u64, mark: Mark) {
     let out = fence.write(out.u8(kind::MARK));
     out.varint(sequence).raw(&mark.encode());
@@ -221,6 +227,14 @@ fn read_detach<'a>(reader: &mut Reader<'a>) -> Option<Command<'a>> {
         expiry_seconds: read_seconds(reader)?,
         sent_below: reader.varint()?,
         will: read_will_end(reader)?,
+    })
+}
+
+fn read_acknowledge<'a>(kind: u8, reader: &mut Reader<'a>) -> Option<Command<'a>> {
+    let (fence, below) = (Fence::read(reader)?, reader.varint()?);
+    Some(match kind {
+        kind::ACKNOWLEDGE => Command::Acknowledge { fence, below },
+        _ => Command::AcknowledgeKeepingMarks(Acknowledged { fence, below }),
     })
 }
 
@@ -272,10 +286,7 @@ fn read_fields<'a>(kind: u8, reader: &mut Reader<'a>) -> Option<Command<'a>> {
         kind::INSERT => Command::Insert(Insert::read(reader)?),
         kind::DROP_QUEUED => Command::DropQueued(DropQueued::read(reader)?),
         kind::TAKE_SHARED => Command::TakeShared(TakeShared::read(reader)?),
-        kind::ACKNOWLEDGE => Command::Acknowledge {
-            fence: Fence::read(reader)?,
-            below: reader.varint()?,
-        },
+        kind::ACKNOWLEDGE | kind::ACKNOWLEDGE_KEEPING_MARKS => read_acknowledge(kind, reader)?,
         kind::ACKNOWLEDGE_ALL => Command::AcknowledgeAll(read_acknowledged(reader)?),
         kind::MARK => read_mark(reader)?,
         kind::PUBLISHING => Command::Publishing {

@@ -27,6 +27,7 @@ pub(super) const ERASE: u8 = 32;
 pub(super) const INSERT_ALL: u8 = 33;
 pub(super) const BOUNDED: u8 = 34;
 pub(super) const ACKNOWLEDGE_ALL: u8 = 72;
+pub(super) const ACKNOWLEDGE_KEEPING_MARKS: u8 = 73;
 pub(super) const PUT_PART: u8 = 40;
 pub(super) const REMOVE_PARTS: u8 = 41;
 pub(super) const LOAD: u8 = 48;

@@ -8,7 +8,7 @@ use std::time::Duration;
 use futures_util::future::join_all;
 use parking_lot::Mutex;
 use tessera_shard::{Proposal, ProposeError};
-use tessera_tenancy::TenantId;
+use tessera_tenancy::{ClusterLevel, TenantId};
 use tokio::time::{Instant, sleep_until};
 
 use super::owner::done;
@@ -156,7 +156,7 @@ impl Inbox {
             };
             drop(self.submit(
                 tenant.partition_of(client),
-                &command_of(fence, below, settlement),
+                &self.ack_command(fence, below, settlement),
             ));
         }
     }
@@ -173,7 +173,7 @@ impl Inbox {
             .as_ref()
             .and_then(|progress| progress.settle(below));
         loop {
-            let command = command_of(Fence::of(session), below, settlement);
+            let command = self.ack_command(Fence::of(session), below, settlement);
             let reply = self.command(session, command).await?;
             if reply != Reply::More {
                 done(&reply)?;
@@ -191,17 +191,25 @@ impl Inbox {
         });
         let all: Vec<_> = all.collect();
         let command = match all[..] {
-            [Acknowledged { fence, below }] => Command::Acknowledge { fence, below },
+            [Acknowledged { fence, below }] => self.ack_command(fence, below, None),
             _ => Command::AcknowledgeAll(all),
         };
         self.submit(tenant, &command)
     }
-}
 
-fn command_of(fence: Fence<'_>, below: u64, settlement: Option<Settlement>) -> Command<'_> {
-    match settlement {
-        None => Command::Acknowledge { fence, below },
-        Some(settlement) => Command::Integration(IntegrationCommand::Settle(fence, settlement)),
+    fn ack_command<'a>(
+        &self,
+        fence: Fence<'a>,
+        below: u64,
+        settlement: Option<Settlement>,
+    ) -> Command<'a> {
+        match settlement {
+            Some(settlement) => Command::Integration(IntegrationCommand::Settle(fence, settlement)),
+            None if self.level().allows(ClusterLevel::KEPT_MARKS) => {
+                Command::AcknowledgeKeepingMarks(Acknowledged { fence, below })
+            }
+            None => Command::Acknowledge { fence, below },
+        }
     }
 }
 

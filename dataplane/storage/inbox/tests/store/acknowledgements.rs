@@ -1,8 +1,9 @@
 //! Acknowledgements that are stored a little later.
 
 use tessera_inbox::{QueueBounds, QueueUse};
+use tessera_mqtt::Qos;
 
-use crate::node::{Connection, HOUR, Node, tenant};
+use crate::node::{Connection, HOUR, Node, insert_request, target, tenant};
 
 /// An owner that has got two messages, and has acknowledged the first one for later.
 async fn with_delayed_ack(node: &Node, client: &str) -> Connection {
@@ -39,6 +40,26 @@ async fn a_connection_that_takes_a_session_over_gets_no_acknowledged_message() {
     let _former = with_delayed_ack(&node, "c").await;
     let next = node.attach(tenant(1), "c", HOUR).await;
     assert_eq!(node.payloads(&next), ["second"]);
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_takeover_between_two_steps_of_an_acknowledgement_repeats_no_qos_2_message() {
+    // Each has a block of its own, and one step removes 200 blocks.
+    const MESSAGES: u64 = 203;
+    let node = Node::start().await;
+    let former = node.attach(tenant(1), "c", HOUR).await;
+    let (inbox, session) = (node.inbox(), former.session());
+    for sequence in 0..MESSAGES {
+        let request = insert_request("once", vec![target(session, Qos::ExactlyOnce)]);
+        let inserting = inbox.submit_insert(tenant(1), &request).unwrap();
+        inserting.await.unwrap();
+        inbox.received(session, &[sequence]).await.unwrap();
+    }
+    // The attach has one step of this applied before itself.
+    inbox.note_unstored_ack(session, MESSAGES);
+    let next = node.attach(tenant(1), "c", HOUR).await;
+    assert_eq!(node.payloads(&next), [""; 0]);
+    assert_eq!(next.attached.released, [200, 201, 202]);
 }
 
 #[tokio::test(flavor = "multi_thread")]

@@ -5,6 +5,7 @@ use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use proptest::prelude::*;
 
 use super::*;
+use crate::command::Acknowledged;
 use crate::rows::Mark;
 
 const TENANTS: u8 = 2;
@@ -323,10 +324,10 @@ fn acknowledge(world: &mut World, model: &mut Model, who: (u8, usize), ahead: u6
     };
     let owned = session.owned(who);
     let below = session.cursor() + ahead;
-    let command = Command::Acknowledge {
+    let command = Command::AcknowledgeKeepingMarks(Acknowledged {
         fence: owned.fence(),
         below,
-    };
+    });
     for _ in 0..2 {
         assert_eq!(world.apply(owned.tenant, &command), Reply::Done);
         session.queue.retain(|entry| entry.sequence >= below);

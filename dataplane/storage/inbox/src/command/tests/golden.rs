@@ -333,6 +333,11 @@ fn golden_of_messages() -> Vec<(Command<'static>, &'static str)> {
         sequence: 5,
         mark: Mark::Released,
     };
+    let packet = Qos2Packet {
+        fence,
+        id: 1,
+        checksum: 7,
+    };
     vec![
         (
             insert(),
@@ -369,6 +374,10 @@ fn golden_of_messages() -> Vec<(Command<'static>, &'static str)> {
             "0109000263310304 05",
         ),
         (
+            Command::AcknowledgeKeepingMarks(Acknowledged { fence, below: 5 }),
+            "0149000263310304 05",
+        ),
+        (
             Command::AcknowledgeAll(vec![Acknowledged { fence, below: 5 }; 2]),
             "0148 02 000263310304 05 000263310304 05",
         ),
@@ -382,19 +391,11 @@ fn golden_of_messages() -> Vec<(Command<'static>, &'static str)> {
             "010b000263310304 0102",
         ),
         (
-            Command::PublishingAgain(Qos2Packet {
-                fence,
-                id: 1,
-                checksum: 7,
-            }),
+            Command::PublishingAgain(packet),
             "0146000263310304 0001 00000007",
         ),
         (
-            Command::PublishRefused(Qos2Packet {
-                fence,
-                id: 1,
-                checksum: 7,
-            }),
+            Command::PublishRefused(packet),
             "0147000263310304 0001 00000007",
         ),
         (
