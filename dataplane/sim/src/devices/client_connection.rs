@@ -8,7 +8,7 @@ use tessera_mqtt::{
     ClientId, ConnAck, Connect, DecodeLimits, Decoder, Disconnect, MqttString, Packet, Password,
     ProtocolVersion, ReasonCode, encode,
 };
-use tokio::time::timeout;
+use tokio::time::{Instant, timeout, timeout_at};
 
 use super::recorder::ConnectionLog;
 use super::session::Session;
@@ -42,6 +42,9 @@ pub(super) struct ClientConnection<W> {
     version: ProtocolVersion,
     decoder: Decoder,
     buffer: BytesMut,
+    /// When the client must read again, if it has begun to send since it last read. One time holds for all sends in a row,
+    /// because each of them may be quick.
+    must_read_at: Option<Instant>,
     /// For the packets that were read while a send was blocked, in their order.
     pub(super) deferred: VecDeque<Reaction>,
 }
@@ -61,6 +64,7 @@ impl<W: Wire> ClientConnection<W> {
             version,
             decoder: Decoder::client(version, DecodeLimits::default()),
             buffer: BytesMut::new(),
+            must_read_at: None,
             deferred: VecDeque::new(),
         })
     }
@@ -122,7 +126,10 @@ impl<W: Wire> ClientConnection<W> {
         let pause = Duration::from_millis(READ_PAUSE_MS_MAX);
         let sending = async {
             loop {
-                if let Ok(sent) = timeout(pause, self.dialed.wire.send(&mut out)).await {
+                let read_at = *self
+                    .must_read_at
+                    .get_or_insert_with(|| Instant::now() + pause);
+                if let Ok(sent) = timeout_at(read_at, self.dialed.wire.send(&mut out)).await {
                     return Ok(sent.is_ok());
                 }
                 if !self.read_until_quiet(session).await? {
@@ -170,6 +177,7 @@ impl<W: Wire> ClientConnection<W> {
 
     /// Waits for the next packet. `None` at the end of the connection. Cancel safe.
     pub(super) async fn next(&mut self) -> Result<Option<Packet>, DeviceError> {
+        self.must_read_at = None;
         loop {
             if let Some(packet) = self.decode()? {
                 return Ok(Some(packet));

@@ -158,3 +158,34 @@ async fn a_client_reads_while_its_send_is_blocked_and_answers_in_order_afterward
     }
     assert!(sent.ends_with(&[0x40, 2, 0, 7, 0x40, 2, 0, 8]));
 }
+
+#[tokio::test(start_paused = true)]
+async fn a_client_reads_during_sends_that_are_slow_only_together() {
+    const CONNACK: [u8; 4] = [0x20, 2, 0, 0];
+    const PUBLISH: [u8; 7] = [0x32, 5, 0, 1, b't', 0, 7];
+    let world = Arc::new(Scripted::default());
+    let mut device = Device::new(&world, Tenant(1), 1);
+    let mut server = world.accept(&CONNACK).await;
+    device.connect_or_wait().await.unwrap();
+    server.write_all(&PUBLISH).await.unwrap();
+
+    // These are four times as many bytes as the connection holds. No single send waits for longer than half a pause.
+    let sending = async move {
+        for _packet in 0..8 * 1_024 {
+            device.send(&Packet::PingReq).await.unwrap();
+        }
+    };
+    let serving = async {
+        loop {
+            sleep(Duration::from_millis(READ_PAUSE_MS_MAX / 2)).await;
+            if server.read(&mut [0; 2_048]).await.unwrap() == 0 {
+                return;
+            }
+        }
+    };
+    tokio::join!(sending, serving);
+
+    let times = world.delivery_times();
+    let latest = Micros(READ_PAUSE_MS_MAX * 1_000);
+    assert!(matches!(times[..], [at] if at <= latest), "{times:?}");
+}
