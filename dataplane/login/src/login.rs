@@ -204,6 +204,15 @@ impl Login {
             .map_err(|cause| self.unless_unreadable(cause, failures))
     }
 
+    /// The refusal that a new login of this device would get because of its tenant. `None`: the tenant is active, or this node
+    /// would have to copy it first.
+    pub fn refusal_by_tenant(&self, identity: &Identity) -> Option<Refused> {
+        let (tenant, failures) = (identity.tenant, self.config.failed_lookups());
+        let cause = self.check_tenant(identity).err()?;
+        let is_known = self.config.missing_page(tenant).is_none();
+        is_known.then(|| self.refusal(Some(tenant), cause, failures))
+    }
+
     /// Calls `read` with the policy of a connected device as it is written, and with the values of its variables. `None`: its
     /// login was removed.
     pub fn with_variables<T>(

@@ -27,6 +27,7 @@ mod pipe;
 
 mod bridges;
 mod buffered;
+mod closing_tenants;
 mod cluster;
 mod config_disk;
 mod crossing;

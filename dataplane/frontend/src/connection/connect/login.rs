@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use tessera_login::{Attempt, DisclosedCause, LoggedIn, NotNamed, Refused, RefusedCause};
+use tessera_login::{Attempt, DisclosedCause, Identity, LoggedIn, NotNamed, Refused, RefusedCause};
 use tessera_mqtt::{ClientId, Connect, LastPacket, ReasonCode};
 use tessera_session::{ConnectRequest, Refusal};
 
@@ -38,25 +38,47 @@ impl Connecting {
                 return Err(Refusal::new(ReasonCode::ServerUnavailable, text));
             }
         };
-        outcome.map_err(|refused| {
-            state.report_refused_login(&attempt, &refused);
-            let may_have_tenant = refused.tenant.is_some()
-                || refused.cause == RefusedCause::NotNamed(NotNamed::Nothing);
-            if may_have_tenant && self.is_interrupted(refused.tenant, arrived_ms) {
-                return unanswered(refusal(&refused));
-            }
-            let is_temporary = matches!(
-                refused.cause,
-                RefusedCause::Busy
-                    | RefusedCause::Unavailable
-                    | RefusedCause::NoKeys
-                    | RefusedCause::WebhookFailed(_)
-            );
-            match refused.tenant.filter(|_| is_temporary) {
-                Some(tenant) => self.for_retry(tenant, refusal(&refused)),
-                None => refusal(&refused),
-            }
-        })
+        outcome.map_err(|refused| self.refuse_login(&attempt, &refused, arrived_ms))
+    }
+
+    /// The answer for a device whose tenant was suspended or removed after its login. Such a tenant fails whichever check
+    /// comes next, and the refusal of that check would name a wrong cause.
+    pub(super) fn refuse_if_tenant_closed(
+        &self,
+        identity: &Identity,
+        client: Option<&ClientId>,
+        arrived_ms: u64,
+    ) -> Option<Refusal> {
+        let refused = self.state.login.refusal_by_tenant(identity)?;
+        let attempt = Attempt {
+            peer: &self.peer,
+            username: Some(identity.username.as_str()),
+            client_id: client.map(ClientId::as_bytes),
+            now_seconds: self.state.environment.date_seconds(),
+            password: None,
+        };
+        Some(self.refuse_login(&attempt, &refused, arrived_ms))
+    }
+
+    /// Reports the refusal, and returns the answer for the device.
+    fn refuse_login(&self, attempt: &Attempt<'_>, refused: &Refused, arrived_ms: u64) -> Refusal {
+        self.state.report_refused_login(attempt, refused);
+        let may_have_tenant =
+            refused.tenant.is_some() || refused.cause == RefusedCause::NotNamed(NotNamed::Nothing);
+        if may_have_tenant && self.is_interrupted(refused.tenant, arrived_ms) {
+            return unanswered(refusal(refused));
+        }
+        let is_temporary = matches!(
+            refused.cause,
+            RefusedCause::Busy
+                | RefusedCause::Unavailable
+                | RefusedCause::NoKeys
+                | RefusedCause::WebhookFailed(_)
+        );
+        match refused.tenant.filter(|_| is_temporary) {
+            Some(tenant) => self.for_retry(tenant, refusal(refused)),
+            None => refusal(refused),
+        }
     }
 
     pub(super) async fn offer_scram(&mut self, connect: &Connect) -> Result<Arc<Scram>, End> {

@@ -71,18 +71,30 @@ impl Connecting {
                 opened
             }
         };
-        let refusal = match opened {
-            Ok(session) => return Ok(Outcome::Accepted(session)),
-            Err(refusal) => refusal,
-        };
-        self.report_refused(&identity, client_id.as_ref(), &refusal);
-        if self.is_interrupted(Some(identity.tenant), arrived_ms) {
-            return Err(unanswered(refusal));
+        let refuse =
+            |refusal| self.refuse_session(&identity, client_id.as_ref(), refusal, arrived_ms);
+        opened.map(Outcome::Accepted).map_err(refuse)
+    }
+
+    /// Reports that a device has logged in but gets no session, and returns the answer for it.
+    fn refuse_session(
+        &self,
+        identity: &Identity,
+        client: Option<&ClientId>,
+        refusal: Refusal,
+        arrived_ms: u64,
+    ) -> Refusal {
+        if let Some(closed) = self.refuse_if_tenant_closed(identity, client, arrived_ms) {
+            return closed;
         }
-        Err(match TEMPORARY.contains(&refusal.reason) {
+        self.report_refused(identity, client, &refusal);
+        if self.is_interrupted(Some(identity.tenant), arrived_ms) {
+            return unanswered(refusal);
+        }
+        match TEMPORARY.contains(&refusal.reason) {
             true => self.for_retry(identity.tenant, refusal),
             false => refusal,
-        })
+        }
     }
 
     /// The tenant of a device that has logged in, if it takes a new connection now.
