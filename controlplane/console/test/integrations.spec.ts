@@ -167,7 +167,9 @@ test("the forms for Kafka and a bridge save their settings, and a viewer finds t
   const bundle = `${certificate}\n`.repeat(170_000 / certificate.length);
   const key = String(generateKeyPairSync("ed25519").privateKey.export({ type: "pkcs8", format: "pem" }));
   await fill(page, { Bootstrap: service.host });
-  await page.getByRole("textbox", { name: /^CA certificate/ }).fill(bundle);
+  // It is pasted, because `fill` takes most of a minute for so many lines.
+  await page.evaluate((text) => navigator.clipboard.writeText(text), bundle);
+  await page.getByRole("textbox", { name: /^CA certificate/ }).press("ControlOrMeta+v");
   await page.getByLabel("Verify only the CA").check();
   await page.getByRole("textbox", { name: /^Client certificate/ }).fill(certificate);
   await page.getByRole("textbox", { name: /^Private key/ }).fill(key);
