@@ -111,7 +111,7 @@ impl Membership {
             info,
         };
         let mut list = MemberList::new(node, record);
-        if list.merge(stored).is_outdated {
+        if list.load(stored).is_outdated {
             return Err(file.mark_outdated(list.why_outdated()));
         }
         file.write(&list.all())?;

@@ -81,6 +81,21 @@ impl MemberList {
         news
     }
 
+    /// Takes over the stored list at a start.
+    ///
+    /// Unlike a merge, it keeps the removed ephemeral members, while there is room. After a recovery only this list has their
+    /// removal, and they may still run.
+    pub(crate) fn load(&mut self, stored: Members) -> News {
+        let (removed, others): (Members, Members) = stored
+            .into_iter()
+            .partition(|(node, member)| *node != self.own && member.is_removed_ephemeral());
+        let news = self.merge(others);
+        let room = MEMBERS_MAX.saturating_sub(self.members.len());
+        self.members.extend(removed.into_iter().take(room));
+        self.forget_removed(Duration::ZERO);
+        news
+    }
+
     fn is_later_than_own(&self, life: Life) -> bool {
         let own = self.members.get(&self.own);
         own.is_some_and(|own| !own.record.life.continues(life))
@@ -331,6 +346,22 @@ mod tests {
         own.merge(vec![member(1)]);
         let is_listed = [1, 100, 101].map(|node| own.members.contains_key(&NodeId(node)));
         assert_eq!(is_listed, [true, true, false]);
+    }
+
+    #[test]
+    fn a_loaded_list_keeps_removed_ephemeral_members_for_a_while_and_only_in_free_places() {
+        let active = list().members[&OWN].clone();
+        let mut removed = active.clone();
+        removed.record.info = br#"{"ephemeral":true}"#.into();
+        removed.standing = Standing::Removed;
+        let stored = (100..).take(MEMBERS_MAX - 1);
+        let stored = stored.map(|node| (NodeId(node), removed.clone()));
+        let mut own = list();
+        own.load(stored.chain([(NodeId(1), active.clone())]).collect());
+        assert_eq!(own.members.len(), MEMBERS_MAX);
+        own.merge(vec![(NodeId(2), active)]);
+        assert!(own.forget_removed(FORGOTTEN_AFTER));
+        assert!(own.members.keys().eq(&[NodeId(1), NodeId(2), OWN]));
     }
 
     proptest! {

@@ -3,7 +3,8 @@ use std::sync::Arc;
 
 use tempfile::TempDir;
 use tessera_cluster::{
-    ClusterKey, Life, Link, MemberChange, MemberStatus, MembersError, Membership, Standing,
+    ClusterKey, Life, Link, MemberChange, MemberFolder, MemberStatus, MembersError, Membership,
+    Standing,
 };
 use tessera_tenancy::{Incarnation, NodeId};
 use tokio::net::TcpSocket;
@@ -30,16 +31,31 @@ impl Hosts {
         }
     }
 
+    fn folder_of(&self, node: u64) -> MemberFolder {
+        let data_dir = self.folder.path().join(node.to_string());
+        std::fs::create_dir_all(&data_dir).unwrap();
+        MemberFolder::new(&data_dir)
+    }
+
     fn file(&self, node: u64) -> PathBuf {
-        self.folder.path().join(format!("members-{node}"))
+        self.folder_of(node).members().to_owned()
     }
 
     async fn try_start(&self, node: u64, incarnation: u64) -> Result<Host, MembersError> {
+        self.start_with_info(node, incarnation, "").await
+    }
+
+    async fn start_with_info(
+        &self,
+        node: u64,
+        incarnation: u64,
+        info: &str,
+    ) -> Result<Host, MembersError> {
         let mut options = options(node, &self.key);
         options.life = Life::new(Incarnation(incarnation), rand::random());
         let (link, address) = listening(options).await;
         let membership =
-            Membership::start(&link, self.file(node), &address.to_string(), Vec::new())?;
+            Membership::start(&link, self.file(node), &address.to_string(), info.into())?;
         Ok(Host {
             link,
             address: address.to_string(),
@@ -189,4 +205,33 @@ async fn a_snapshot_of_the_last_run_is_refused_by_a_member_that_has_heard_of_lat
     restored.is_outdated().await;
     first.link.shutdown().await;
     restored.link.shutdown().await;
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn an_ephemeral_node_that_a_recovery_has_removed_cannot_rejoin() {
+    let hosts = Hosts::new();
+    hosts.start(1, 1).await.link.shutdown().await;
+    hosts.join(2, 1);
+    let ephemeral = hosts.start_with_info(2, 1, r#"{"ephemeral":true}"#);
+    let ephemeral = ephemeral.await.unwrap();
+    // The stopped node gets a list with both, as if they had run together.
+    hosts.join(1, 2);
+    let removed = hosts.folder_of(1).remove_lost(|node| node != NodeId(1));
+    assert_eq!(removed.unwrap(), [NodeId(2)]);
+
+    let recovered = hosts.start(1, 2).await;
+    hosts.join(3, 1);
+    let newcomer = hosts.start(3, 1).await;
+    for host in [&recovered, &newcomer] {
+        let members = host.membership.members().borrow().clone();
+        let status = members.iter().find(|status| status.node == NodeId(2));
+        let standing = status.map(|status| status.member.standing);
+        assert_eq!(standing, Some(Standing::Removed));
+    }
+    let hints = [recovered.address.clone()];
+    ephemeral.membership.follow_hints(&hints);
+    ephemeral.is_outdated().await;
+    for host in [recovered, newcomer, ephemeral] {
+        host.link.shutdown().await;
+    }
 }
