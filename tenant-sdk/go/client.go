@@ -66,6 +66,7 @@ func NewClientFromEnv(opts ...ClientOption) (*Client, error) {
 
 // Do calls a route or sends members that this SDK does not know. The path begins with /v1, has its names escaped with
 // [url.PathEscape], and may have a query. Unless they are nil, body is sent as JSON, and result is decoded from JSON.
+// Both follow the rules of [encoding/json], but text that is not UTF-8 is an error.
 // After a lost response, only a GET is sent again, or a call with [Repeatable]; give such a POST an [IdempotencyKey].
 func (c *Client) Do(ctx context.Context, method, path string, body, result any, opts ...Option) error {
 	r := request{operation: "Do", method: method, body: body, traits: takesWait | takesIfMatch | takesIfNoneMatch | takesIdempotencyKey}

@@ -88,6 +88,52 @@ func TestWhatCannotBeObeyedIsNotSent(t *testing.T) {
 	}
 }
 
+func TestTextThatIsNotUTF8IsNotSentInAnyPlace(t *testing.T) {
+	client := clientOf(t, func(_ http.ResponseWriter, r *http.Request) { t.Errorf("%s was sent", must(io.ReadAll(r.Body))) })
+	for name, body := range map[string]any{
+		"a name in a map":   tessera.TenantCreate{Labels: map[string]string{"\xff": "a"}},
+		"a nullable member": tessera.CredentialPatch{Password: tessera.Set(tessera.Secret(key + "\xff"))},
+		"a nullable map":    tessera.TenantPatch{Labels: tessera.Set(map[string]*string{"a": new("\xc3")})},
+		"raw JSON":          tessera.TokenIssuerPut{Keys: json.RawMessage("\"\xff\"")},
+		"half a surrogate":  tessera.TokenIssuerPut{Keys: json.RawMessage(`"\ud800"`)},
+		"a foreign type":    map[string]any{"a": []any{"\xff"}},
+	} {
+		err := client.Do(t.Context(), http.MethodPut, "/v1/a", body, nil)
+		if !errors.Is(err, tessera.ErrInvalidArgument) || strings.Contains(err.Error(), key) {
+			t.Errorf("%s: got %v", name, err)
+		}
+	}
+}
+
+func TestAResponseThatIsNotUTF8IsRefused(t *testing.T) {
+	client := clientOf(t, func(w http.ResponseWriter, _ *http.Request) { fmt.Fprint(w, "{\"slug\": \"\xff\"}") })
+	tenant, err := client.GetTenant(t.Context(), "acme")
+	if _, is := errors.AsType[*tessera.UnexpectedResponseError](err); !is {
+		t.Fatal(tenant, err)
+	}
+}
+
+func TestJSONFollowsTheRulesOfEncodingJSON(t *testing.T) {
+	client := clientOf(t, func(w http.ResponseWriter, r *http.Request) {
+		fmt.Fprintf(w, `{"echo": %q}`, must(io.ReadAll(r.Body)))
+	})
+	type own struct {
+		Count int `json:"count,omitempty"`
+	}
+	for want, body := range map[string]any{
+		`{}`:                              own{},
+		`{"a":1,"b":2,"c":3,"d":4,"e":5}`: map[string]int{"e": 5, "d": 4, "c": 3, "b": 2, "a": 1},
+		`{"labels":null}`:                 tessera.TenantPatch{Labels: tessera.Set[map[string]*string](nil)},
+		`{"statements":null}`:             tessera.Policy{},
+		`"<&>"`:                           tessera.Set("<&>"),
+	} {
+		var got struct{ Echo string }
+		if err := client.Do(t.Context(), http.MethodPut, "/v1/a", body, &got); err != nil || got.Echo != want {
+			t.Errorf("got %s and %v, want %s", got.Echo, err, want)
+		}
+	}
+}
+
 func TestTextThatLooksLikeReplacedBytesIsSent(t *testing.T) {
 	address := serve(t, func(w http.ResponseWriter, r *http.Request) { must(w.Write(must(io.ReadAll(r.Body)))) })
 	nodes := must(tessera.NewNodeClient([]string{"ws" + strings.TrimPrefix(address, "http") + "/mqtt"}, tessera.Login{}))

@@ -1,9 +1,7 @@
 package tessera
 
 import (
-	"bytes"
 	"crypto/rand"
-	"encoding/json"
 	"fmt"
 	"maps"
 	"net/http"
@@ -82,28 +80,15 @@ func (r *request) encodeBody() error {
 	if r.body == nil {
 		return nil
 	}
-	var encoded bytes.Buffer
-	encoder := json.NewEncoder(&encoded)
-	encoder.SetEscapeHTML(false)
-	if err := encoder.Encode(r.body); err != nil {
-		return invalidArgument("the body of %s cannot be encoded: %v", r.operation, err)
-	}
-	r.encodedBody = encoded.Bytes()
-	if hasReplacedBytes(r.encodedBody) {
-		return invalidArgument("a string in the body of %s is not UTF-8; binary payloads go into BinaryPayload", r.operation)
+	var err error
+	if r.encodedBody, err = marshal(r.body); err != nil {
+		return invalidArgument("the body of %s cannot be encoded (binary payloads go into BinaryPayload): %v", r.operation, err)
 	}
 	r.header.Set("Content-Type", "application/json")
 	if r.method == http.MethodPatch {
 		r.header.Set("Content-Type", "application/merge-patch+json")
 	}
 	return nil
-}
-
-// hasReplacedBytes reports whether encoding/json has silently replaced bytes that are not UTF-8. It writes an escape
-// for them, but not for a replacement character that was in the string.
-func hasReplacedBytes(encoded []byte) bool {
-	escape := []byte(`\ufffd`)
-	return bytes.Contains(encoded, escape) && bytes.Contains(bytes.ReplaceAll(encoded, []byte(`\\`), nil), escape)
 }
 
 // parseTarget sets the path and the query from their escaped form.

@@ -3,7 +3,6 @@ package tessera
 import (
 	"bufio"
 	"context"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"io"
@@ -102,7 +101,7 @@ func (s *Stream[T]) nextItem() (item T, err error) {
 		}
 		isItem := f.data != nil && (f.event == "" || f.event == "message")
 		if isItem {
-			if err := json.Unmarshal(f.data, &item); err != nil {
+			if err := unmarshal(f.data, &item); err != nil {
 				return *new(T), s.response.unexpected(err)
 			}
 		}
@@ -199,7 +198,7 @@ func (s *Stream[T]) readFrame() (*frame, error) {
 
 func (s *Stream[T]) problemOf(f frame) error {
 	refusal := new(APIError)
-	if err := json.Unmarshal(f.data, &refusal.Problem); err != nil {
+	if err := unmarshal(f.data, &refusal.Problem); err != nil {
 		return s.response.unexpected(err)
 	}
 	refusal.StatusCode = int(refusal.Status)

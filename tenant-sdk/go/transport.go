@@ -3,7 +3,6 @@ package tessera
 import (
 	"bytes"
 	"context"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"io"
@@ -190,7 +189,7 @@ func (r *response) readContent() (err error) {
 
 func (r *response) refusal() error {
 	refusal := new(APIError)
-	if json.Unmarshal(r.content, &refusal.Problem) != nil || refusal.Code == "" {
+	if unmarshal(r.content, &refusal.Problem) != nil || refusal.Code == "" {
 		return r.unexpected(errors.New("it is no problem document"))
 	}
 	refusal.StatusCode = r.StatusCode
@@ -209,7 +208,7 @@ func decode[T any](r *response) (*T, error) {
 }
 
 func (r *response) decode(result any) error {
-	if err := json.Unmarshal(r.content, result); err != nil {
+	if err := unmarshal(r.content, result); err != nil {
 		return r.unexpected(err)
 	}
 	if resource, is := result.(interface{ setETag(string) }); is {

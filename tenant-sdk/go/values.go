@@ -1,7 +1,6 @@
 package tessera
 
 import (
-	"encoding/json"
 	"fmt"
 	"io"
 	"log/slog"
@@ -54,11 +53,11 @@ func (n Nullable[T]) Get() (value T, ok bool) {
 	return *n.value, true
 }
 
-// MarshalJSON implements [json.Marshaler].
-func (n Nullable[T]) MarshalJSON() ([]byte, error) { return json.Marshal(n.value) }
+// MarshalJSON implements [encoding/json.Marshaler].
+func (n Nullable[T]) MarshalJSON() ([]byte, error) { return marshal(n.value) }
 
-// UnmarshalJSON implements [json.Unmarshaler].
+// UnmarshalJSON implements [encoding/json.Unmarshaler].
 func (n *Nullable[T]) UnmarshalJSON(data []byte) error {
 	*n = Null[T]()
-	return json.Unmarshal(data, &n.value)
+	return unmarshal(data, &n.value)
 }

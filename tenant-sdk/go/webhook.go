@@ -5,7 +5,6 @@ import (
 	"crypto/hmac"
 	"crypto/sha256"
 	"encoding/base64"
-	"encoding/json"
 	"fmt"
 	"io"
 	"net/http"
@@ -35,7 +34,7 @@ func ReadWebhookEvents(secret Secret, r *http.Request) ([]Event, error) {
 		body = fmt.Appendf(nil, "[%s]", body)
 	}
 	var events []Event
-	if err := json.Unmarshal(body, &events); err != nil {
+	if err := unmarshal(body, &events); err != nil {
 		return nil, fmt.Errorf("tessera: the request to the webhook has neither an event nor a list of events: %w", err)
 	}
 	return events, nil
@@ -50,9 +49,9 @@ func ReadIntegrationMessages(secret Secret, r *http.Request) ([]IntegrationMessa
 	}
 	var batch IntegrationBatch
 	// An integration with the format single sends a message without a batch around it.
-	if err = json.Unmarshal(body, &batch); err == nil && batch.Messages == nil {
+	if err = unmarshal(body, &batch); err == nil && batch.Messages == nil {
 		batch.Messages = make([]IntegrationMessage, 1)
-		err = json.Unmarshal(body, &batch.Messages[0])
+		err = unmarshal(body, &batch.Messages[0])
 	}
 	if err != nil {
 		return nil, fmt.Errorf("tessera: the request has neither a message nor a batch of messages: %w", err)

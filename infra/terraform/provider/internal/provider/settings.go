@@ -3,6 +3,8 @@ package provider
 import (
 	"context"
 	"encoding/json"
+	"encoding/json/jsontext"
+	jsonv2 "encoding/json/v2"
 	"errors"
 	"maps"
 	"net/http"
@@ -32,7 +34,8 @@ func (*settings) schema() schema.Schema {
 // decode leaves out null values: in Terraform, null means that something is not set.
 func (s *settings) decode() (api.Object, error) {
 	var values api.Object
-	if err := json.Unmarshal([]byte(s.Values), &values); err != nil || values == nil {
+	// Version 1 would silently replace half a surrogate pair. A stored state may have a name twice.
+	if err := jsonv2.Unmarshal([]byte(s.Values), &values, jsontext.AllowDuplicateNames(true)); err != nil || values == nil {
 		return nil, errors.New("values must be a JSON object")
 	}
 	maps.DeleteFunc(values, func(_ string, value any) bool { return value == nil })
