@@ -1,4 +1,3 @@
-import { encodeBase64 } from "./base64.js";
 import { isBytes, isDate } from "./builtins.js";
 import { InvalidArgumentError } from "./errors.js";
 
@@ -31,7 +30,7 @@ export function withBase64(message: object): object {
     const [value, twin] = [result[name], `${name}_base64`];
     if (!isBytes(value)) continue;
     if (typeof result[twin] === "string") throw new InvalidArgumentError(`give either ${name} or ${twin}`);
-    result = { ...result, [name]: undefined, [twin]: encodeBase64(value) };
+    result = { ...result, [name]: undefined, [twin]: value.toBase64() };
   }
   return result;
 }

@@ -110,9 +110,7 @@ function encodeText(text: string): string {
   return encodeURIComponent(text).replace(/[!'()*]/g, (mark) => `%${mark.charCodeAt(0).toString(16).toUpperCase()}`);
 }
 
-/** Node.js 18 has no global `crypto`. A key is no secret and must only be unique, so `Math.random` will do there. */
+/** Not `randomUUID`, which a browser withholds from a page that is served without TLS. */
 function randomKey(): string {
-  const bytes = new Uint8Array(16);
-  const random = globalThis.crypto?.getRandomValues(bytes) ?? bytes.map(() => Math.random() * 256);
-  return Array.from(random, (byte) => byte.toString(16).padStart(2, "0")).join("");
+  return crypto.getRandomValues(new Uint8Array(16)).toHex();
 }

@@ -1,4 +1,3 @@
-import { decodeBase64, encodeBase64 } from "./base64.js";
 import { type WithPayload, withBase64 } from "./body.js";
 import { type Call, type CallOptions, parseUrl } from "./call.js";
 import { InvalidArgumentError } from "./errors.js";
@@ -78,7 +77,7 @@ export class MessageClient {
 /** The payload of a message as bytes, whether it has come as text or in Base64. */
 export function payloadBytes(message: Pick<NewMessage, "payload" | "payload_base64">): Uint8Array {
   const { payload, payload_base64: base64 } = message;
-  return typeof base64 === "string" ? decodeBase64(base64) : new TextEncoder().encode(payload ?? "");
+  return typeof base64 === "string" ? Uint8Array.fromBase64(base64) : new TextEncoder().encode(payload ?? "");
 }
 
 function publishing(
@@ -101,5 +100,5 @@ function authorization(login: Login | { token: string }): string {
   if ("token" in login) return `Bearer ${login.token}`;
   const { username, password } = usernameAndPassword(login);
   if (username.includes(":")) throw new InvalidArgumentError("a user name with a colon cannot log in over HTTP");
-  return `Basic ${encodeBase64(new TextEncoder().encode(`${username}:${password}`))}`;
+  return `Basic ${new TextEncoder().encode(`${username}:${password}`).toBase64()}`;
 }

@@ -27,10 +27,8 @@ export class Pager<T, P extends Page<T> = Page<T>> implements AsyncIterable<T> {
   }
 
   /** All items. */
-  async toArray(): Promise<T[]> {
-    const items: T[] = [];
-    for await (const item of this) items.push(item);
-    return items;
+  toArray(): Promise<T[]> {
+    return Array.fromAsync(this);
   }
 
   /** Only the page that the options `cursor` and `limit` name. */

@@ -69,7 +69,7 @@ export class EventStream<T> implements AsyncIterable<T> {
   }
 
   async *#items(): AsyncGenerator<T, void, undefined> {
-    for (let failures = 0; ; ) {
+    for (let failures = 0; ;) {
       try {
         const connection = this.#connection ?? (await this.#connect());
         const { id, event, data } = await connection.next();
