@@ -178,7 +178,7 @@ test("of 10,000 topics, only those in view are rendered", async ({ page, custome
   await page.goto(customer.path("explorer"));
   await expect(status).toContainText("Live");
   // Each part fits into what the broker holds for a slow client.
-  for (let sent = 0; sent < 10_000; ) {
+  for (let sent = 0; sent < 10_000;) {
     await Promise.all(Array.from({ length: 1_000 }, () => device.publishAsync(`m/${++sent}`, "on")));
     await expect(rows.first()).toContainText(`${sent.toLocaleString("en")} topics`);
   }

@@ -72,7 +72,7 @@ async function measureFlood(page: Page, device: Socket, topicOf: (number: number
     (await browser.send("Performance.getMetrics")).metrics.find(({ name }) => name === "ThreadTime")?.value ?? 0;
 
   const [before, start, total] = [await busySeconds(), performance.now(), MESSAGES_PER_SECOND * SECONDS];
-  for (let sent = 0; sent < total; ) {
+  for (let sent = 0; sent < total;) {
     await new Promise((next) => setTimeout(next, 2));
     const due = Math.min(total, ((performance.now() - start) * MESSAGES_PER_SECOND) / 1000);
     for (; sent < due; sent++) device.write(packet(0x30, prefixed(topicOf(sent)), `{"sequence":${sent}}`));

@@ -3,7 +3,7 @@ import { InvalidField, unlessMissing } from "../../api/failure";
 import { type Read, useRead } from "../../api/read";
 import { type Message, qosOf } from "../../parts/message/message";
 import { propertiesOfStored } from "../../parts/message/stored";
-import { base64Of, bytesOf, printableOf } from "../../parts/payload/bytes";
+import { bytesOf, printableOf } from "../../parts/payload/bytes";
 
 /** Reads the start of a topic's retained message, which is `null` if it has none. */
 export function useRetainedMessage(tenant: string, topic: string): Read<StoredMessage | null> {
@@ -34,11 +34,11 @@ export function putOf({ payload, qos, properties }: Message): RetainedMessagePut
   const { correlationData, userProperties } = properties;
   const text = printableOf(payload);
   return {
-    ...(text === undefined ? { payload_base64: base64Of(payload) } : { payload: text }),
+    ...(text === undefined ? { payload_base64: payload.toBase64() } : { payload: text }),
     qos,
     content_type: properties.contentType,
     response_topic: properties.responseTopic,
-    correlation_data_base64: correlationData && base64Of(correlationData),
+    correlation_data_base64: correlationData?.toBase64(),
     payload_is_utf8: properties.isUtf8,
     expiry_seconds: properties.expirySeconds,
     user_properties: userProperties && [...userProperties],

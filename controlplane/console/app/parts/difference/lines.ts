@@ -10,7 +10,7 @@ export function compareLines(old: readonly string[], now: readonly string[]): Li
   const commonFrom = commonLengths(old, now);
   const lines: Line[] = [];
   const add = (change: Line["change"], text = ""): void => void lines.push({ index: lines.length, change, text });
-  for (let i = 0, j = 0; i < old.length || j < now.length; ) {
+  for (let i = 0, j = 0; i < old.length || j < now.length;) {
     if (old[i] === now[j]) {
       add("same", old[i++]);
       j++;

@@ -50,7 +50,3 @@ export function hexDump(bytes: Uint8Array): string {
   }
   return lines.join("\n");
 }
-
-export function base64Of(bytes: Uint8Array): string {
-  return btoa(Array.from(bytes, (byte) => String.fromCharCode(byte)).join(""));
-}
