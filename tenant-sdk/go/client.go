@@ -14,7 +14,7 @@ import (
 )
 
 // Version is the version of this SDK.
-const Version = "0.5.0"
+const Version = "0.6.0-dev"
 
 const (
 	connectTimeout = 5 * time.Second
