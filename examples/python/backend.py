@@ -11,7 +11,6 @@ from collections.abc import AsyncIterable, Awaitable, Callable, Iterator
 from contextlib import contextmanager
 from functools import partial
 from itertools import cycle
-from typing import TypeVar
 
 from paho.mqtt.client import Client, MQTTMessage
 from paho.mqtt.packettypes import PacketTypes
@@ -21,8 +20,6 @@ from tessera_sdk import ApiError, AsyncMessageClient, AsyncTessera, Login, Trans
 
 DEVICE = "pump-1"
 ATTEMPTS_MAX = 60
-
-T = TypeVar("T")
 
 
 async def main(tenant: str) -> None:
@@ -88,7 +85,7 @@ async def delete_tenant(tessera: AsyncTessera, tenant: str) -> None:
             raise
 
 
-async def patiently(action: Callable[[], Awaitable[T]]) -> T:
+async def patiently[T](action: Callable[[], Awaitable[T]]) -> T:
     """Tries again while the device reconnects, a node does not have the new tenant yet, or a server is away."""
     for attempt in range(1, ATTEMPTS_MAX):
         try:

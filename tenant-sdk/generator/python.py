@@ -55,15 +55,13 @@ MODELS_HEAD = '''\
 """The JSON values of the API. At run time they are plain dictionaries, which may have members that are not listed here."""
 
 from datetime import datetime
-from typing import Any, Generic, Literal, NotRequired, TypeAlias, TypedDict, TypeVar
-
-_Item = TypeVar("_Item")
+from typing import Any, Literal, NotRequired, TypedDict
 
 
-class Page(TypedDict, Generic[_Item]):
+class Page[Item](TypedDict):
     """One page of a list."""
 
-    data: list[_Item]
+    data: list[Item]
     """The items. A page may be empty and still have a cursor."""
     next_cursor: NotRequired[str | None]
     """Where the next page begins. `None` on the last page."""
@@ -71,8 +69,6 @@ class Page(TypedDict, Generic[_Item]):
 
 OPERATIONS_HEAD = '''\
 """A method for each operation of the REST API."""
-
-from __future__ import annotations
 
 from datetime import datetime
 from typing import Literal, Unpack
@@ -126,7 +122,8 @@ def options_of(record: Record) -> Record:
 
 def model_text(model: Model) -> str:
     if isinstance(model, Alias):
-        return f"{model.name}: TypeAlias = {type_text(model.type)}\n{doc([model.description])}"
+        # A `type` statement would hide the values of a `Literal` from `typing.get_args`.
+        return f"{model.name} = {type_text(model.type)}\n{doc([model.description])}"
     if all(member.name.isidentifier() and not keyword.iskeyword(member.name) for member in model.members):
         members = "".join(f"{member.name}: {member_type(member)}\n{doc([member.description])}" for member in model.members)
         return f"class {model.name}(TypedDict):\n" + textwrap.indent(f"{doc([model.description])}\n{members}", INDENT)

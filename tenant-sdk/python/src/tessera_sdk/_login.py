@@ -1,11 +1,11 @@
 """How a device or a backend logs in to the nodes."""
 
-from typing import Any, TypeAlias
+from typing import Any
 
 from tessera_sdk._errors import InvalidArgumentError
 from tessera_sdk.models import CredentialWithSecret, Token
 
-Login: TypeAlias = CredentialWithSecret | Token | tuple[str, str]
+Login = CredentialWithSecret | Token | tuple[str, str]
 """What `create_credential` or `create_token` has returned, or an MQTT user name such as `acme.pump-1` and a secret."""
 
 

@@ -2,20 +2,17 @@
 
 from collections.abc import AsyncIterator, Iterator
 from dataclasses import replace
-from typing import Any, Generic, TypeVar
+from typing import Any
 
 from tessera_sdk._call import Call
 from tessera_sdk._response import Head
 from tessera_sdk._transport import AsyncTransport, Transport
 
-ItemT = TypeVar("ItemT")
-PageT = TypeVar("PageT")
-
 # The most items that the API puts into a page.
 _PAGE_ITEMS_MAX = 500
 
 
-class Pager(Generic[ItemT, PageT]):
+class Pager[ItemT, PageT]:
     """A list. Iterate over it, and its pages are fetched as you need them."""
 
     def __init__(self, transport: Transport, call: Call) -> None:
@@ -40,7 +37,7 @@ class Pager(Generic[ItemT, PageT]):
             yield page
 
 
-class AsyncPager(Generic[ItemT, PageT]):
+class AsyncPager[ItemT, PageT]:
     """A list. Iterate over it with `async for`, and its pages are fetched as you need them."""
 
     def __init__(self, transport: AsyncTransport, call: Call) -> None:

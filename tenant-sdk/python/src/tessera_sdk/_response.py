@@ -4,28 +4,26 @@ import json
 import re
 from collections.abc import Mapping
 from dataclasses import dataclass, field
-from typing import Any, Generic, TypeVar
+from typing import Any
 
 from tessera_sdk._errors import ApiError, TesseraError, UnexpectedResponseError
 from tessera_sdk._secret import hide_secrets
-
-T_co = TypeVar("T_co", covariant=True)
 
 _PROBLEM_MEMBERS = {"status": int, "code": str, "detail": str, "request_id": str}
 
 
 @dataclass(frozen=True)
-class Response(Generic[T_co]):
+class Response[T]:
     """A successful response."""
 
-    data: T_co
+    data: T
     status: int
     """202 means that a write is stored, but that not all nodes had it in time for `wait="applied"`."""
     headers: Mapping[str, str] = field(repr=False)
 
 
 @dataclass(frozen=True)
-class Versioned(Response[T_co]):
+class Versioned[T](Response[T]):
     """A successful response with a resource that can be changed."""
 
     etag: str
@@ -80,6 +78,6 @@ def _parse_object(text: bytes) -> Any:
     # The error of the parser is dropped, because it holds the text, which may have a secret.
     try:
         value = json.loads(text, object_hook=hide_secrets)
-    except (ValueError, RecursionError):
+    except ValueError, RecursionError:
         return None
     return value if isinstance(value, dict) else None

@@ -5,7 +5,7 @@ import time
 from collections import deque
 from collections.abc import AsyncIterator, Iterator
 from dataclasses import replace
-from typing import Generic, Self, TypeVar
+from typing import Self
 
 from tessera_sdk._call import Call
 from tessera_sdk._errors import TesseraError, TransportError
@@ -14,14 +14,12 @@ from tessera_sdk._response import Head
 from tessera_sdk._retry import RetryPolicy, may_repeat
 from tessera_sdk._transport import AsyncBody, AsyncTransport, Body, Transport
 
-T = TypeVar("T")
-
 _MEDIA_TYPE = "text/event-stream"
 # The server sends a heartbeat every 15 seconds.
 _SILENCE_SECONDS_MAX = 45
 
 
-class _BaseStream(Generic[T]):
+class _BaseStream[T]:
     """All that needs no input or output."""
 
     def __init__(self, call: Call, retry: RetryPolicy, is_resumable: bool, last_event_id: str | None) -> None:
@@ -82,7 +80,7 @@ class _BaseStream(Generic[T]):
         return self._retry.pause(self._failures, error)
 
 
-class EventStream(_BaseStream[T]):
+class EventStream[T](_BaseStream[T]):
     """A stream. `with` opens it, and no later item is missed. Iterate over it once.
 
     A stream that can resume does so by itself, for as long as its failures are temporary.
@@ -146,7 +144,7 @@ class EventStream(_BaseStream[T]):
             body.close()
 
 
-class AsyncEventStream(_BaseStream[T]):
+class AsyncEventStream[T](_BaseStream[T]):
     """A stream. `async with` opens it, and no later item is missed. Iterate over it once, with `async for`.
 
     A stream that can resume does so by itself, for as long as its failures are temporary. To end a loop that waits for

@@ -4,7 +4,6 @@ import asyncio
 import time
 from collections.abc import Awaitable, Callable, Iterator
 from contextlib import contextmanager
-from typing import TypeVar
 
 import httpx
 
@@ -13,15 +12,12 @@ from tessera_sdk._errors import TesseraError, TransportError
 from tessera_sdk._response import Head
 from tessera_sdk._retry import Attempts, Servers
 
-T = TypeVar("T")
-ClientT = TypeVar("ClientT", httpx.Client, httpx.AsyncClient)
-
 # The largest body that is read whole. The largest page of the API is far smaller.
 _BODY_BYTES_MAX = 16 << 20
 _HEADERS = {"User-Agent": "tessera-sdk-python"}
 
 
-def _own_clients(kind: type[ClientT]) -> tuple[ClientT, ClientT]:
+def _own_clients[ClientT: (httpx.Client, httpx.AsyncClient)](kind: type[ClientT]) -> tuple[ClientT, ClientT]:
     """A client for calls, which take turns at httpx's 100 connections, and one for streams and downloads.
 
     Those keep their connections for as long as the program likes, so nothing may wait for one of them.
@@ -38,15 +34,15 @@ class Transport:
         self._http, self._streaming = (http, http) if http else _own_clients(httpx.Client)
         self._owns_http = http is None
 
-    def send(self, call: Call, read: Callable[[Head, bytes], T]) -> T:
+    def send[T](self, call: Call, read: Callable[[Head, bytes], T]) -> T:
         """Makes a call whose response is read whole."""
         return self._call(self._http, call, lambda body: read(body.head, body.read_all()))
 
-    def open(self, call: Call, begin: Callable[["Body"], T]) -> T:
+    def open[T](self, call: Call, begin: Callable[[Body], T]) -> T:
         """Makes a call. `begin` is part of each attempt. A body that it leaves unread is the caller's to close."""
         return self._call(self._streaming, call, begin)
 
-    def _call(self, http: httpx.Client, call: Call, begin: Callable[["Body"], T]) -> T:
+    def _call[T](self, http: httpx.Client, call: Call, begin: Callable[[Body], T]) -> T:
         attempts = Attempts(self.servers, call)
         while True:
             try:
@@ -56,7 +52,7 @@ class Transport:
                     raise
             time.sleep(pause)
 
-    def _attempt(self, http: httpx.Client, attempts: Attempts, begin: Callable[["Body"], T]) -> T:
+    def _attempt[T](self, http: httpx.Client, attempts: Attempts, begin: Callable[[Body], T]) -> T:
         request = attempts.next_request(http)
         with _transport_errors(str(request.url)):
             # A redirect would carry the body to wherever it points.
@@ -81,16 +77,16 @@ class AsyncTransport:
         self._http, self._streaming = (http, http) if http else _own_clients(httpx.AsyncClient)
         self._owns_http = http is None
 
-    async def send(self, call: Call, read: Callable[[Head, bytes], T]) -> T:
+    async def send[T](self, call: Call, read: Callable[[Head, bytes], T]) -> T:
         async def read_whole(body: AsyncBody) -> T:
             return read(body.head, await body.read_all())
 
         return await self._call(self._http, call, read_whole)
 
-    async def open(self, call: Call, begin: Callable[["AsyncBody"], Awaitable[T]]) -> T:
+    async def open[T](self, call: Call, begin: Callable[[AsyncBody], Awaitable[T]]) -> T:
         return await self._call(self._streaming, call, begin)
 
-    async def _call(self, http: httpx.AsyncClient, call: Call, begin: Callable[["AsyncBody"], Awaitable[T]]) -> T:
+    async def _call[T](self, http: httpx.AsyncClient, call: Call, begin: Callable[[AsyncBody], Awaitable[T]]) -> T:
         attempts = Attempts(self.servers, call)
         while True:
             try:
@@ -100,8 +96,8 @@ class AsyncTransport:
                     raise
             await asyncio.sleep(pause)
 
-    async def _attempt(
-        self, http: httpx.AsyncClient, attempts: Attempts, begin: Callable[["AsyncBody"], Awaitable[T]]
+    async def _attempt[T](
+        self, http: httpx.AsyncClient, attempts: Attempts, begin: Callable[[AsyncBody], Awaitable[T]]
     ) -> T:
         request = attempts.next_request(http)
         with _transport_errors(str(request.url)):

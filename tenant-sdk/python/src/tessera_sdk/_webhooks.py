@@ -51,7 +51,7 @@ def verify_integration_request(secret: str, headers: Headers, body: str | bytes)
 def _verify(secret: str, headers: Headers, body: str | bytes) -> Any:
     try:
         webhook = Webhook(secret)
-    except (EmptyWebhookSecretError, ValueError):
+    except EmptyWebhookSecretError, ValueError:
         raise InvalidArgumentError("the secret of a webhook is whsec_ and a key in Base64") from None
     try:
         return webhook.verify(body, dict(headers.items()))

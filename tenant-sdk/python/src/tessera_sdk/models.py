@@ -2,15 +2,13 @@
 """The JSON values of the API. At run time they are plain dictionaries, which may have members that are not listed here."""
 
 from datetime import datetime
-from typing import Any, Generic, Literal, NotRequired, TypeAlias, TypedDict, TypeVar
-
-_Item = TypeVar("_Item")
+from typing import Any, Literal, NotRequired, TypedDict
 
 
-class Page(TypedDict, Generic[_Item]):
+class Page[Item](TypedDict):
     """One page of a list."""
 
-    data: list[_Item]
+    data: list[Item]
     """The items. A page may be empty and still have a cursor."""
     next_cursor: NotRequired[str | None]
     """Where the next page begins. `None` on the last page."""
@@ -25,7 +23,7 @@ class AcceptedCertificate(TypedDict):
     """SHA-256 of it: 64 hexadecimal digits."""
 
 
-PolicyAction: TypeAlias = Literal["publish", "publish_retained", "will", "subscribe", "subscribe_shared", "connect"]
+PolicyAction = Literal["publish", "publish_retained", "will", "subscribe", "subscribe_shared", "connect"]
 """What a device does."""
 
 
@@ -44,7 +42,7 @@ class AffectedConnection(TypedDict):
     """Its user name."""
 
 
-Role: TypeAlias = Literal["platform-admin", "platform-viewer", "tenant-admin", "tenant-viewer", "backend"]
+Role = Literal["platform-admin", "platform-viewer", "tenant-admin", "tenant-viewer", "backend"]
 """What an API key may do."""
 
 
@@ -81,7 +79,7 @@ class ApiKey(TypedDict):
     """The tenant that it belongs to; null for a key of an organization or of the platform."""
 
 
-DisplayName: TypeAlias = str
+DisplayName = str
 """A display name, without invisible characters."""
 
 
@@ -105,7 +103,7 @@ class ApiKeyCreate(TypedDict):
     """
 
 
-Secret: TypeAlias = str
+Secret = str
 """A secret text. Its `Debug` shows nothing of it."""
 
 
@@ -204,7 +202,7 @@ class AuditEntry(TypedDict):
     """When it was written."""
 
 
-Username: TypeAlias = str
+Username = str
 """A username without invisible characters, which does not look like an id nor like a step in a path."""
 
 
@@ -260,7 +258,7 @@ class BanPut(TypedDict):
     """Whole user names, without the tenant; at most 50."""
 
 
-ErrorCode: TypeAlias = str
+ErrorCode = str
 """The fixed code of a refusal. More codes may come in v1. Known: `malformed_request`, `malformed_json`,
 `invalid_parameter`, `invalid_cursor`, `unauthenticated`, `second_factor_needed`, `forbidden`,
 `cross_origin`, `sign_in_requirement_unmet`, `sign_up_closed`, `quota_exceeded`, `suspended`, `not_found`,
@@ -330,7 +328,7 @@ class Branding(TypedDict):
     """The terms of service."""
 
 
-LinkUrl: TypeAlias = str
+LinkUrl = str
 """The URL of a link. Its scheme is `https`, `http` or `mailto`."""
 
 
@@ -490,11 +488,11 @@ class CapsPut(TypedDict):
     """By name of the quota."""
 
 
-PolicyEffect: TypeAlias = Literal["allow", "deny"]
+PolicyEffect = Literal["allow", "deny"]
 """What a statement does."""
 
 
-TopicFilter: TypeAlias = str
+TopicFilter = str
 """A topic filter. A level may be `{username}`, `{client_id}`, `{label.NAME}` or `{claim.NAME}`."""
 
 
@@ -524,7 +522,7 @@ class Policy(TypedDict):
     """
 
 
-CertificateField: TypeAlias = Literal["common_name", "dns_name", "uri"]
+CertificateField = Literal["common_name", "dns_name", "uri"]
 """A part of a certificate that can be a user name."""
 
 
@@ -576,7 +574,7 @@ class CertificateAuthorityPut(TypedDict):
     """
 
 
-CheckResult: TypeAlias = Literal["passed", "failed", "unknown"]
+CheckResult = Literal["passed", "failed", "unknown"]
 """The result of one check."""
 
 
@@ -748,7 +746,7 @@ class RelayedMember(TypedDict):
     """The id of the member that relays the calls."""
 
 
-MemberState: TypeAlias = Literal["active", "leaving", "removed"]
+MemberState = Literal["active", "leaving", "removed"]
 """Whether a node belongs to its cluster."""
 
 
@@ -937,19 +935,19 @@ class Credential(TypedDict):
     """Its name inside the tenant."""
 
 
-LabelValue: TypeAlias = str
+LabelValue = str
 """The value of a label, without invisible characters; it may be empty."""
 
 
-Labels: TypeAlias = dict[str, LabelValue]
+Labels = dict[str, LabelValue]
 """The caller's own marks, by name."""
 
 
-Password: TypeAlias = str
+Password = str
 """A password, without invisible characters."""
 
 
-SecretForm: TypeAlias = Literal["long", "short"]
+SecretForm = Literal["long", "short"]
 """How long a generated secret is."""
 
 
@@ -1004,7 +1002,7 @@ class CredentialImport(TypedDict):
     """1 to 1,000."""
 
 
-LabelsPatch: TypeAlias = dict[str, LabelValue | None]
+LabelsPatch = dict[str, LabelValue | None]
 """The caller's own marks, by name."""
 
 
@@ -1118,7 +1116,7 @@ class CreditLimitPut(TypedDict):
     """Base prices and charges for usage in a month, in millionths. 0 allows only what is free."""
 
 
-HostName: TypeAlias = str
+HostName = str
 """A DNS name in lower case, without a scheme, a port or a wildcard."""
 
 
@@ -1227,7 +1225,7 @@ class RecentDrop(TypedDict):
     """The topic of the message; null if it is not known."""
 
 
-DeliveryVerdict: TypeAlias = Literal["delivered", "queued", "shared", "not_delivered", "unknown"]
+DeliveryVerdict = Literal["delivered", "queued", "shared", "not_delivered", "unknown"]
 """What would become of a message. Read a value that you do not know as `unknown`."""
 
 
@@ -1301,7 +1299,7 @@ class DroppedMessages(TypedDict):
     """How many the queue still has."""
 
 
-EmailAddress: TypeAlias = str
+EmailAddress = str
 """An email address. Upper and lower case mean the same."""
 
 
@@ -1427,7 +1425,7 @@ class Event(TypedDict):
     """What happened, such as `tessera.client.connected.v1`. More types may come."""
 
 
-EventLog: TypeAlias = Literal["off", "on"]
+EventLog = Literal["off", "on"]
 """Records when clients connect and disconnect, and when each was last seen."""
 
 
@@ -1442,11 +1440,11 @@ class EventResend(TypedDict):
     """At the first event of this time or later."""
 
 
-EventType: TypeAlias = str
+EventType = str
 """A type of events."""
 
 
-WebhookFormat: TypeAlias = Literal["batch", "single"]
+WebhookFormat = Literal["batch", "single"]
 """The body of a request to an event webhook. `batch` is a list of events, as
 `application/cloudevents-batch+json`. `single` is one event, as `application/json`.
 """
@@ -1581,7 +1579,7 @@ class FieldError(TypedDict):
     """Where it stands (RFC 6901). The empty text is the whole body."""
 
 
-HealthStatus: TypeAlias = Literal["ok", "unavailable"]
+HealthStatus = Literal["ok", "unavailable"]
 """A state of health."""
 
 
@@ -1594,7 +1592,7 @@ class Health(TypedDict):
     """The version of the control plane."""
 
 
-HealthProblemKind: TypeAlias = Literal["suspended", "no_reports", "no_quorum", "no_worker", "integration_failing", "dropping", "template_error", "limit_exceeded", "messages_refused", "dead_letters", "integration_behind", "integration_paused", "integration_unconfirmed", "near_limit", "unknown"]
+HealthProblemKind = Literal["suspended", "no_reports", "no_quorum", "no_worker", "integration_failing", "dropping", "template_error", "limit_exceeded", "messages_refused", "dead_letters", "integration_behind", "integration_paused", "integration_unconfirmed", "near_limit", "unknown"]
 """What a problem of a tenant is about. More kinds may come in v1."""
 
 
@@ -1607,11 +1605,11 @@ class HealthProblem(TypedDict):
     """What it is about."""
 
 
-HealthState: TypeAlias = Literal["failing", "warning", "healthy", "unknown"]
+HealthState = Literal["failing", "warning", "healthy", "unknown"]
 """What the problems of a tenant amount to. More states may come in v1."""
 
 
-HttpFormat: TypeAlias = Literal["batch", "single"]
+HttpFormat = Literal["batch", "single"]
 """The body of a request to an HTTP target. `batch` has several messages in `messages`. `single` is one
 message.
 """
@@ -1668,15 +1666,15 @@ class IdentityProvider(TypedDict):
     """Whether its addresses count as verified, whatever it says of them."""
 
 
-TokenText: TypeAlias = str
+TokenText = str
 """What a token must hold, or the name of a claim in it."""
 
 
-MailDomain: TypeAlias = str
+MailDomain = str
 """The domain of email addresses, in lower case."""
 
 
-OrganizationName: TypeAlias = str
+OrganizationName = str
 """The id or slug of an organization."""
 
 
@@ -1728,14 +1726,14 @@ class ImportedCredentials(TypedDict):
     """One for each credential of the request, in its order."""
 
 
-IntegrationState: TypeAlias = Literal["starting", "active", "failing", "paused", "no_worker"]
+IntegrationState = Literal["starting", "active", "failing", "paused", "no_worker"]
 """What an integration does. `starting`: it has not subscribed with its present settings yet. `active`: it
 delivers. `failing`: it tries again after an error. `paused`: messages wait. `no_worker`: no process runs
 integrations.
 """
 
 
-SaslMechanism: TypeAlias = Literal["plain", "scram_sha_256", "scram_sha_512"]
+SaslMechanism = Literal["plain", "scram_sha_256", "scram_sha_512"]
 """How an integration logs in to Kafka."""
 
 
@@ -1769,7 +1767,7 @@ class KafkaTarget(TypedDict):
     """
 
 
-IntegrationDirection: TypeAlias = Literal["out", "in"]
+IntegrationDirection = Literal["out", "in"]
 """Which way an integration moves messages: `out` to its target, or `in` from it."""
 
 
@@ -1977,7 +1975,7 @@ class IntegrationPut(TypedDict):
     """The system at the other end."""
 
 
-IntegrationQos0: TypeAlias = Literal["live", "queue"]
+IntegrationQos0 = Literal["live", "queue"]
 """Whether messages of QoS 0 wait in the backlog of an integration. With `live`, they are dropped and counted
 while the integration is paused, restarts or cannot keep up.
 """
@@ -2082,7 +2080,7 @@ class Invitation(TypedDict):
     """The role that it gives, in the organization or in the platform."""
 
 
-MemberRole: TypeAlias = Literal["viewer", "developer", "admin", "owner"]
+MemberRole = Literal["viewer", "developer", "admin", "owner"]
 """What a member may do. Each role may do all that the one before it may."""
 
 
@@ -2149,7 +2147,7 @@ class InvoiceLine(TypedDict):
     """What was used."""
 
 
-InvoiceStatus: TypeAlias = Literal["preview", "closed"]
+InvoiceStatus = Literal["preview", "closed"]
 """Whether an invoice can still change."""
 
 
@@ -2232,7 +2230,7 @@ class Invoice(TypedDict):
     """The part of `usage_charges` that is not charged, because it lies above a spend limit with `stop`."""
 
 
-InvoiceNote: TypeAlias = str
+InvoiceNote = str
 """A text below an invoice. Line feeds are its only invisible characters."""
 
 
@@ -2288,15 +2286,15 @@ class JsonWebKeySet(TypedDict):
     keys: NotRequired[list[JsonWebKey]]
 
 
-LabelName: TypeAlias = str
+LabelName = str
 """The name of a label: a-z, 0-9 and . _ -, a letter first."""
 
 
-LinkKind: TypeAlias = Literal["invitation", "password_reset", "sign_up", "sign_in", "email_change", "unknown"]
+LinkKind = Literal["invitation", "password_reset", "sign_up", "sign_in", "email_change", "unknown"]
 """What using a link does. Read a value that you do not know as `unknown`."""
 
 
-LinkNeed: TypeAlias = Literal["nothing", "new_password", "current_password", "unknown"]
+LinkNeed = Literal["nothing", "new_password", "current_password", "unknown"]
 """What the use of a link needs beside its token. Read a value that you do not know as `unknown`."""
 
 
@@ -2328,7 +2326,7 @@ class LinkToken(TypedDict):
     """The token of the link: `tsl_…`."""
 
 
-UserPassword: TypeAlias = str
+UserPassword = str
 """The password of a user, without invisible characters."""
 
 
@@ -2418,19 +2416,19 @@ class LoweredQuota(TypedDict):
     """Whether `usage` is above `new_limit`."""
 
 
-MaxInflight: TypeAlias = Literal["auto", "1", "5", "10", "20", "100", "1000"]
+MaxInflight = Literal["auto", "1", "5", "10", "20", "100", "1000"]
 """How many QoS 1 and 2 messages a client is sent before it must acknowledge one. With `auto`, only their
 size and the client's Receive Maximum apply. Choose a number for constrained MQTT 3 devices.
 """
 
 
-MaximumQos: TypeAlias = Literal["0", "1", "2"]
+MaximumQos = Literal["0", "1", "2"]
 """The highest QoS for publishing and subscribing. A message with a higher QoS ends the connection with 0x9B
 (MQTT 3: it is acknowledged and dropped).
 """
 
 
-PlatformRole: TypeAlias = Literal["platform-admin", "platform-viewer"]
+PlatformRole = Literal["platform-admin", "platform-viewer"]
 """A role in the whole installation."""
 
 
@@ -2449,7 +2447,7 @@ class Membership(TypedDict):
     """The slug of the organization."""
 
 
-SignInRequirement: TypeAlias = Literal["identity_provider", "second_factor"]
+SignInRequirement = Literal["identity_provider", "second_factor"]
 """What an organization or the platform can require of a session."""
 
 
@@ -2767,11 +2765,11 @@ class OlderSecrets(TypedDict):
     """
 
 
-OperationKind: TypeAlias = Literal["delete_tenant"]
+OperationKind = Literal["delete_tenant"]
 """What an operation does."""
 
 
-OperationState: TypeAlias = Literal["running", "finished"]
+OperationState = Literal["running", "finished"]
 """How far an operation is, as a whole or on one node."""
 
 
@@ -2838,7 +2836,7 @@ class Organization(TypedDict):
     """What its invoices say about tax. Only the platform sets it."""
 
 
-Slug: TypeAlias = str
+Slug = str
 """A DNS label that is not reserved: a-z, 0-9 and -, a letter first, no - last."""
 
 
@@ -2888,7 +2886,7 @@ class OrganizationLimits(TypedDict):
     """Tenants at most; null is unlimited."""
 
 
-PlanName: TypeAlias = str
+PlanName = str
 """The slug of a plan."""
 
 
@@ -2914,7 +2912,7 @@ class OrganizationLimitsPut(TypedDict):
     """Tenants at most: 3 unless given; null is unlimited."""
 
 
-PostalAddress: TypeAlias = str
+PostalAddress = str
 """A postal address. Line feeds are its only invisible characters."""
 
 
@@ -2929,7 +2927,7 @@ class OrganizationPatch(TypedDict):
     """Its tax id for invoices, such as a VAT number; null removes it."""
 
 
-Reason: TypeAlias = str
+Reason = str
 """A human-readable reason."""
 
 
@@ -2940,7 +2938,7 @@ class OrganizationSuspend(TypedDict):
     """Why, in words for the customer. 1 to 256 characters."""
 
 
-OverRate: TypeAlias = Literal["refuse", "wait"]
+OverRate = Literal["refuse", "wait"]
 """Whether clients are slowed down or refused above a rate limit, and while the broker is busy or out of disk
 space.
 """
@@ -3317,7 +3315,7 @@ class Problem(TypedDict):
     """The name of the limit or setting that refuses it."""
 
 
-ProtocolVersions: TypeAlias = Literal["all", "only_3", "from_3_1_1", "only_5"]
+ProtocolVersions = Literal["all", "only_3", "from_3_1_1", "only_5"]
 """The MQTT versions that clients can use. Others get CONNACK 0x84 (MQTT 3: 0x01)."""
 
 
@@ -3332,7 +3330,7 @@ class PurgeResult(TypedDict):
     """With `more`: send it as `cursor`. Valid for one day."""
 
 
-QueueKind: TypeAlias = Literal["session", "shared_subscription", "backlog", "dead_letters", "unknown"]
+QueueKind = Literal["session", "shared_subscription", "backlog", "dead_letters", "unknown"]
 """Whose a queue is."""
 
 
@@ -3359,7 +3357,7 @@ class Queue(TypedDict):
     """How many messages it has, including expired ones that are not removed yet."""
 
 
-QueueOverflow: TypeAlias = Literal["drop_oldest", "drop_newest", "refuse_publisher"]
+QueueOverflow = Literal["drop_oldest", "drop_newest", "refuse_publisher"]
 """What happens when the queue of a persistent session is full."""
 
 
@@ -3408,7 +3406,7 @@ class QueuedMessage(TypedDict):
     """Its number in the queue. Later messages have higher ones."""
 
 
-QuotaSource: TypeAlias = Literal["plan", "override"]
+QuotaSource = Literal["plan", "override"]
 """Where the effective value of a quota comes from."""
 
 
@@ -3658,7 +3656,7 @@ class ReservedSlug(TypedDict):
     """The id of the deleted tenant."""
 
 
-RetainAvailable: TypeAlias = Literal["yes", "no"]
+RetainAvailable = Literal["yes", "no"]
 """Whether clients can publish retained messages. If not, doing so ends the connection with 0x9A (MQTT 3: it
 is acknowledged and dropped).
 """
@@ -3811,7 +3809,7 @@ class SellerPut(TypedDict):
     """Such as a VAT number."""
 
 
-SessionHandover: TypeAlias = Literal["same_login", "credentials_and_authorities", "all_logins"]
+SessionHandover = Literal["same_login", "credentials_and_authorities", "all_logins"]
 """Which authentication methods can take over a session with the same username. Others get CONNACK 0x85 (MQTT
 3: 0x02).
 """
@@ -3863,13 +3861,13 @@ class SharedPolicy(TypedDict):
     """
 
 
-SharedSubscriptionStrategy: TypeAlias = Literal["random", "round_robin", "sticky"]
+SharedSubscriptionStrategy = Literal["random", "round_robin", "sticky"]
 """How messages are distributed within a shared subscription. Connected members are preferred. Ordered groups
 (`$oshare`) are always sticky.
 """
 
 
-SharedSubscriptionsAvailable: TypeAlias = Literal["yes", "no"]
+SharedSubscriptionsAvailable = Literal["yes", "no"]
 """Whether new subscriptions can be shared. If not, they get SUBACK 0x9E (MQTT 3: 0x80)."""
 
 
@@ -3968,7 +3966,7 @@ class SingleSignOnPut(TypedDict):
     """Whether a session has rights in the organization only if it came through its identity provider."""
 
 
-SpendAction: TypeAlias = Literal["notify", "stop"]
+SpendAction = Literal["notify", "stop"]
 """What happens when a spend limit is reached. With either, owners are notified at 50, 80 and 100 percent."""
 
 
@@ -4045,7 +4043,7 @@ class StoredMessage(TypedDict):
     """An opaque text. If it differs between two parts of a payload, the message was replaced meanwhile."""
 
 
-SubscriptionIdsAvailable: TypeAlias = Literal["yes", "no"]
+SubscriptionIdsAvailable = Literal["yes", "no"]
 """Whether new subscriptions can have an identifier. If not, they get SUBACK 0xA1."""
 
 
@@ -4056,7 +4054,7 @@ class SubscriptionPut(TypedDict):
     """The highest QoS with which messages are sent to it: 0, 1 or 2."""
 
 
-SuspensionCause: TypeAlias = Literal["operator", "organization_suspended", "owner", "spend_limit", "organization_spend_limit", "credit_limit", "unknown"]
+SuspensionCause = Literal["operator", "organization_suspended", "owner", "spend_limit", "organization_spend_limit", "credit_limit", "unknown"]
 """Why a tenant is suspended. More causes may come in v1."""
 
 
@@ -4067,11 +4065,11 @@ class TaxNotePut(TypedDict):
     """What the organization's invoices say about tax; null removes it."""
 
 
-TokenAlgorithm: TypeAlias = Literal["HS256", "HS384", "HS512", "RS256", "RS384", "RS512", "PS256", "PS384", "PS512", "ES256", "ES384", "EdDSA"]
+TokenAlgorithm = Literal["HS256", "HS384", "HS512", "RS256", "RS384", "RS512", "PS256", "PS384", "PS512", "ES256", "ES384", "EdDSA"]
 """How a token is signed (RFC 7518, 3.1)."""
 
 
-VariableClaim: TypeAlias = str
+VariableClaim = str
 """The name of a claim that a policy can use as `{claim.NAME}`."""
 
 
@@ -4291,13 +4289,13 @@ class TenantHealth(TypedDict):
     """What its problems amount to."""
 
 
-WideSubscriptions: TypeAlias = Literal["refuse", "filter"]
+WideSubscriptions = Literal["refuse", "filter"]
 """What happens when a policy allows only some of a subscription's topics. Such a shared subscription is
 always refused.
 """
 
 
-WildcardSubscriptionsAvailable: TypeAlias = Literal["yes", "no"]
+WildcardSubscriptionsAvailable = Literal["yes", "no"]
 """Whether new subscriptions can use wildcards. If not, they get SUBACK 0xA2 (MQTT 3: 0x80)."""
 
 
@@ -4350,7 +4348,7 @@ class TenantSettings(TypedDict):
     """Whether new subscriptions can use wildcards. If not, they get SUBACK 0xA2 (MQTT 3: 0x80)."""
 
 
-TenantStatus: TypeAlias = Literal["active", "suspended"]
+TenantStatus = Literal["active", "suspended"]
 """Whether a tenant serves devices."""
 
 
@@ -4766,7 +4764,7 @@ class WriteAccepted(TypedDict):
     """The number of the pushed change. It is committed, and every node will get it."""
 
 
-ResponseMatch: TypeAlias = Literal["correlation", "any"]
+ResponseMatch = Literal["correlation", "any"]
 """Which message on the response topic is the response: the one with the Correlation Data of the request
 (`correlation`, unless given), or also the first one without any (`any`, for devices with MQTT 3).
 Requests with `any` take turns on their response topic.

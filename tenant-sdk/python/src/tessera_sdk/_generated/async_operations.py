@@ -1,8 +1,6 @@
 # Written by tenant-sdk/generate. Do not edit.
 """A method for each operation of the REST API."""
 
-from __future__ import annotations
-
 from datetime import datetime
 from typing import Literal, Unpack
 
