@@ -37,7 +37,7 @@ class CpuTimes:
     total: float
 
     @staticmethod
-    def now() -> "CpuTimes":
+    def now() -> CpuTimes:
         names = {f"cpu{core}" for core in CORES}
         rows = [line.split() for line in Path("/proc/stat").read_text().splitlines()]
         ticks = [[int(number) for number in row[1:9]] for row in rows if row[0] in names]
@@ -45,7 +45,7 @@ class CpuTimes:
         _user, nice, _system, idle, waiting_for_disk, *_ = seconds
         return CpuTimes(idle + waiting_for_disk, nice, sum(seconds))
 
-    def since(self, before: "CpuTimes") -> "CpuTimes":
+    def since(self, before: CpuTimes) -> CpuTimes:
         return CpuTimes(self.idle - before.idle, self.nice - before.nice, self.total - before.total)
 
     def has_room(self, only_computes: bool) -> bool:

@@ -29,7 +29,7 @@ class Job:
     # Its TMPDIR is in memory, if there is room. Syncs cost nothing there, and tests simulate power failures.
     has_files_in_memory: bool = False
     # Returns the job that a line of this one's output announces, if any.
-    announced_by: Callable[[str], "Job | None"] = lambda line: None
+    announced_by: Callable[[str], Job | None] = lambda line: None
 
 
 @dataclass(frozen=True)

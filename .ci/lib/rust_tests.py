@@ -30,7 +30,7 @@ class Count:
     passed: int = 0
     failed: int = 0
 
-    def __add__(self, other: "Count") -> "Count":
+    def __add__(self, other: Count) -> Count:
         return Count(self.passed + other.passed, self.failed + other.failed)
 
 

@@ -42,7 +42,7 @@ def before_load_schema(_context: schemathesis.HookContext, raw_schema: dict[str,
 
 
 @schemathesis.hook
-def before_call(_context: schemathesis.HookContext, case: "schemathesis.Case[Any]", _kwargs: dict[str, Any]) -> None:
+def before_call(_context: schemathesis.HookContext, case: schemathesis.Case[Any], _kwargs: dict[str, Any]) -> None:
     # Without its own key every later request would be refused.
     if (case.path_parameters or {}).get("api_key") == OWN_KEY:
         case.path_parameters["api_key"] = UNKNOWN_KEY

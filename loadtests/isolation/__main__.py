@@ -4,7 +4,7 @@
 
 `ready.json` is the file that `tessera dev --ready-file ready.json` writes. The program creates two tenants, tries to
 get from one to the other in every way that it knows, and deletes them. It prints a line for each attempt and ends with
-status 0 only if all sentences are true. It needs Python 3.11 and nothing else.
+status 0 only if all sentences are true. It needs Python 3.15 and nothing else.
 
 Each attempt also does the same within one tenant, where it must work. Otherwise nothing would follow from a message
 that does not arrive.

@@ -159,7 +159,7 @@ class Device:
                 if not byte & 0x80:
                     break
             body = self.exactly(size)
-        except (ConnectionError, EOFError):
+        except ConnectionError, EOFError:
             return None
         kind = Kind(first >> 4)
         if kind == Kind.PUBLISH:

@@ -34,7 +34,7 @@ class Installation:
         self.tenants: list[Tenant] = []
         self.devices: list[Device] = []
 
-    def create_tenant(self, slug: str) -> "Tenant":
+    def create_tenant(self, slug: str) -> Tenant:
         made = self.rest.change("POST", "/v1/tenants", {"slug": slug, "plan": self.plan})
         tenant = Tenant(self, slug, made["id"])
         self.tenants.append(tenant)
@@ -70,7 +70,7 @@ class Tenant:
         self.mark = secrets.token_hex(8)
         self.login = self.create_credential("device")
 
-    def double(self) -> "Tenant":
+    def double(self) -> Tenant:
         """The same tenant with another mark, as if it were a second one."""
         double = copy(self)
         double.mark = secrets.token_hex(8)

@@ -17,7 +17,7 @@ DEVICE = "token-device"
 
 def encode(data: bytes) -> str:
     """Base64 in the form that tokens use."""
-    return base64.urlsafe_b64encode(data).rstrip(b"=").decode()
+    return base64.urlsafe_b64encode(data, padded=False).decode()
 
 
 def token(key: bytes | None, claims: str, **header: str) -> str:

@@ -28,17 +28,17 @@ class Named:
 
 @dataclass(frozen=True)
 class ListOf:
-    item: "Type"
+    item: Type
 
 
 @dataclass(frozen=True)
 class MapOf:
-    value: "Type"
+    value: Type
 
 
 @dataclass(frozen=True)
 class OneOf:
-    cases: tuple["Type", ...]
+    cases: tuple[Type, ...]
 
 
 Type = Scalar | Choice | Named | ListOf | MapOf | OneOf
