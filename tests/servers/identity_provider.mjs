@@ -1,6 +1,5 @@
 // An OpenID Connect provider on loopback, and a browser that visits it. It prints its port as a line of JSON, and ends when its
 // standard input does.
-// It uses version 8 of `oidc-provider`, because version 9 does not run on the Node.js 18 of Debian 12.
 // usage: node identity_provider.mjs REDIRECT_URI...
 //
 // `GET /browser?account=NAME&url=URL` opens an authorization URL, signs in, and returns the address to which it is sent back.
@@ -10,9 +9,9 @@
 
 import { generateKeyPairSync, sign } from "node:crypto";
 import { once } from "node:events";
-import { createServer, get } from "node:http";
-import { text } from "node:stream/consumers";
+import { createServer } from "node:http";
 import Provider from "oidc-provider";
+import { createMemoryAdapter } from "oidc-provider/lib/adapters/memory_adapter.js";
 
 /** @typedef {import("node:http").IncomingMessage} Request */
 /** @typedef {import("node:http").ServerResponse} Response */
@@ -36,6 +35,8 @@ const issuer = `http://127.0.0.1:${port}`;
 const { privateKey } = generateKeyPairSync("ec", { namedCurve: "P-256" });
 
 const provider = new Provider(issuer, {
+  // This is the default, but the provider warns unless it is named.
+  adapter: createMemoryAdapter(),
   clients: [
     {
       client_id: "tessera",
@@ -135,13 +136,12 @@ async function browse(url, account) {
   /** @type {Map<string, string>} */
   const cookies = new Map();
   while (url.startsWith(`${issuer}/`)) {
-    // The `fetch` of Debian 12's Node.js cannot tell several Set-Cookie headers apart.
-    const request = get(url, { headers: { account, cookie: [...cookies.values()].join("; ") } });
-    const [response] = /** @type {[import("node:http").IncomingMessage]} */ (await once(request, "response"));
-    const body = await text(response);
-    if (!response.headers.location) return `the provider refuses: ${body}`;
-    for (const cookie of response.headers["set-cookie"] ?? []) cookies.set(cookie.split("=")[0], cookie.split(";")[0]);
-    url = new URL(response.headers.location, issuer).href;
+    const response = await fetch(url, { headers: { account, cookie: [...cookies.values()].join("; ") }, redirect: "manual" });
+    const body = await response.text();
+    const location = response.headers.get("location");
+    if (!location) return `the provider refuses: ${body}`;
+    for (const cookie of response.headers.getSetCookie()) cookies.set(cookie.split("=")[0], cookie.split(";")[0]);
+    url = new URL(location, issuer).href;
   }
   return url;
 }
