@@ -1,5 +1,5 @@
 # MQTT over TLS with client certificates, and WebSocket over TLS on port 443.
-image: images.example.com/tessera:0.5.0
+image: images.example.com/tessera:0.6.0-dev
 secrets:
   platformKey: tessera-platform-key
 control:

@@ -44,6 +44,7 @@ impl Login {
         matches!(self.first_event().await, Err(MqttState(ConnectionAborted)))
     }
 
+    #[expect(clippy::result_large_err, reason = "the error is that of rumqttc")]
     async fn first_event(&self) -> Result<rumqttc::Event, rumqttc::ConnectionError> {
         // Each user has a client identifier of its own. The server may not have noticed yet that the client of the last
         // call has left, and while a client is connected, no other user may take its identifier.

@@ -73,7 +73,7 @@ impl Guest {
         let stream = TcpStream::connect(address).await?;
         let name = ServerName::try_from(MEMBER_NAME).map_err(io::Error::other)?;
         let mut stream = self.connector.connect(name, stream).await?;
-        let request = postcard::to_stdvec(&(&self.token, request)).map_err(io::Error::other)?;
+        let request = postcard::to_vec(&(&self.token, request)).map_err(io::Error::other)?;
         stream.write_all(&request).await?;
         stream.shutdown().await?;
         let mut response = Vec::new();
@@ -110,7 +110,7 @@ pub(crate) async fn write(
     stream: &mut (impl AsyncWrite + Unpin),
     response: &Response,
 ) -> io::Result<()> {
-    let response = postcard::to_stdvec(response).map_err(io::Error::other)?;
+    let response = postcard::to_vec(response).map_err(io::Error::other)?;
     stream.write_all(&response).await?;
     stream.shutdown().await
 }

@@ -171,7 +171,7 @@ mod tests {
     async fn an_empty_node_counts_only_with_the_same_secret_and_at_its_own_address() {
         let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
         let address = listener.local_addr().unwrap().to_string();
-        let [ours, other] = [b'a', b'b'].map(|byte| JoinSecret::new(&[byte; 32]).unwrap());
+        let [ours, other] = b"ab".map(|byte| JoinSecret::new(&[byte; 32]).unwrap());
         for (theirs, advertised, counts) in [
             (&ours, address.as_str(), true),
             (&other, address.as_str(), false),

@@ -42,7 +42,7 @@ pub(crate) async fn handle(state: &Arc<FrontendState>, request: &[u8]) -> Bytes 
         }
     };
     // A response has only numbers, flags and names: encoding it cannot fail.
-    postcard::to_stdvec(&response).unwrap_or_default().into()
+    postcard::to_vec(&response).unwrap_or_default().into()
 }
 
 async fn respond(state: &Arc<FrontendState>, request: Request) -> Response {

@@ -83,7 +83,7 @@ impl Peers {
     /// Sends a request to another front end. Returns `None` if no response came in time, or it could not be decoded.
     pub(crate) async fn call(&self, to: NodeId, request: &Request) -> Option<Response> {
         let lane = request.lane();
-        let request = postcard::to_stdvec(request).ok()?;
+        let request = postcard::to_vec(request).ok()?;
         let response = self.transport.call_frontend(to, lane, request.into());
         let response = tokio::time::timeout(CALL_TIMEOUT, response).await;
         postcard::from_bytes(&response.ok()?.ok()?).ok()
@@ -91,8 +91,7 @@ impl Peers {
 
     /// Sends a request that gets no response. `false`: it was not sent.
     fn send_one_way(&self, to: NodeId, request: &Request) -> bool {
-        postcard::to_stdvec(request)
-            .is_ok_and(|bytes| self.transport.send_one_way(to, bytes.into()))
+        postcard::to_vec(request).is_ok_and(|bytes| self.transport.send_one_way(to, bytes.into()))
     }
 
     /// Sends a request, and returns whether the response is [`Response::Done`].

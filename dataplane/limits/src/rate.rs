@@ -136,7 +136,7 @@ impl Meter {
         let add = |whole_at: u64| Some(whole_at.max(now).saturating_add(cost));
         let _always = self
             .whole_at
-            .fetch_update(Ordering::AcqRel, Ordering::Acquire, add);
+            .try_update(Ordering::AcqRel, Ordering::Acquire, add);
     }
 
     /// How long it takes until one more unit fits into the burst. `None`: it fits now.

@@ -19,7 +19,7 @@ const READ_EVERY: u64 = 5;
 
 /// Runs until it is aborted.
 pub(crate) async fn run(world: Arc<World>) {
-    for look in 1u64.. {
+    for look in 1..u64::MAX {
         sleep(LOOK_EVERY).await;
         for node in &world.nodes {
             if let Some(process) = node.process() {

@@ -1,5 +1,5 @@
 apiVersion: v2
 name: tessera
 description: A multi-tenant MQTT cloud
-version: 0.5.0
+version: 0.6.0-dev
 kubeVersion: ">= 1.30.0-0"

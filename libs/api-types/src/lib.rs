@@ -60,6 +60,9 @@
 
 #[cfg(not(feature = "openapi"))]
 extern crate tessera_no_schema as utoipa;
+// Cargo cannot make a dependency depend on the absence of a feature, and warns of unused ones.
+#[cfg(feature = "openapi")]
+use tessera_no_schema as _;
 
 pub mod api_key_details;
 pub mod audit;

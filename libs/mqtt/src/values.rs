@@ -169,4 +169,4 @@ impl SubscriptionId {
 }
 
 /// The subscription identifiers of one delivery. Up to four need no allocation.
-pub type SubscriptionIds = SmallVec<[SubscriptionId; 4]>;
+pub type SubscriptionIds = SmallVec<SubscriptionId, 4>;

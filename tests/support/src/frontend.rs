@@ -1,7 +1,5 @@
 //! Starts a front end, without a node around it.
 
-#![expect(clippy::unwrap_used, reason = "a test fails if its set-up does")]
-
 use std::path::Path;
 use std::sync::Arc;
 use std::time::{SystemTime, UNIX_EPOCH};

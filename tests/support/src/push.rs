@@ -1,7 +1,5 @@
 //! Gives a front end its tenants and credentials, in place of a control plane.
 
-#![expect(clippy::unwrap_used, reason = "a test fails if its set-up does")]
-
 use tessera_config::{Config, PushStream};
 use tessera_tenancy::{
     Change, ChangeBody, CredentialRecord, CredentialSecret, Frame, FrameKey, GeneratedSecret,

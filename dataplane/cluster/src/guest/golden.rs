@@ -15,7 +15,7 @@ async fn requests_have_the_released_bytes() {
         (Request::Operate(b"{}".to_vec()), b"\x01\x02{}"),
     ] {
         let released = [b"\xb2\x01", token.as_bytes(), body].concat();
-        assert_eq!(postcard::to_stdvec(&(&token, &request)).unwrap(), released);
+        assert_eq!(postcard::to_vec(&(&token, &request)).unwrap(), released);
         let found = read(&mut released.as_slice(), |shown| shown.to_string() == token).await;
         assert_eq!(
             format!("{:?}", found.unwrap()),

@@ -213,7 +213,7 @@ impl MemberList {
 /// The form, then members or versions.
 pub(crate) fn encode(list: &impl Serialize) -> Vec<u8> {
     // Such lists have only types that can be encoded.
-    postcard::to_stdvec(&(FORM, list)).unwrap_or_default()
+    postcard::to_vec(&(FORM, list)).unwrap_or_default()
 }
 
 fn decode<T: DeserializeOwned>(bytes: &[u8]) -> Option<Vec<T>> {

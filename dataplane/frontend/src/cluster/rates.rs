@@ -19,7 +19,7 @@ pub(crate) async fn share_rates(state: Arc<FrontendState>, peers: Peers) {
     let mut ticks = interval(SHARE_EVERY);
     ticks.set_missed_tick_behavior(MissedTickBehavior::Delay);
     let rounds = async {
-        for round in 0.. {
+        for round in 0..u64::MAX {
             ticks.tick().await;
             let news = renew(&state).await;
             let calls = news

@@ -36,7 +36,7 @@ impl RecentDrops {
         let at_ms = milliseconds(now);
         let postpone = |next_ms| (next_ms <= at_ms).then_some(at_ms + INTERVAL_MS);
         let claimed =
-            self.next_ms[reason].fetch_update(Ordering::Relaxed, Ordering::Relaxed, postpone);
+            self.next_ms[reason].try_update(Ordering::Relaxed, Ordering::Relaxed, postpone);
         if claimed.is_err() {
             return;
         }

@@ -24,7 +24,7 @@ const TENANT_BYTES: &str = "eeeeeeeeeeeeeeeeeeeeeeeeeeeeeeee";
 #[track_caller]
 fn assert_bytes<T: Serialize + DeserializeOwned + Debug>(value: &T, fields: &[&str]) {
     let released = fields.concat().replace(' ', "");
-    assert_eq!(encode_hex(&postcard::to_stdvec(value).unwrap()), released);
+    assert_eq!(encode_hex(&postcard::to_vec(value).unwrap()), released);
     let read: T = postcard::from_bytes(&decode_hex(&released).unwrap()).unwrap();
     assert_eq!(format!("{read:?}"), format!("{value:?}"));
 }

@@ -143,7 +143,7 @@ const SHARED: u8 = 1;
 const SHARED_ORDERED: u8 = 2;
 
 /// Identifies a member of a topic filter: the name of the group that shares it, if any, and the connection.
-fn name_of(share: Option<&Share>, connection: ConnectionId) -> SmallVec<[u8; 48]> {
+fn name_of(share: Option<&Share>, connection: ConnectionId) -> SmallVec<u8, 48> {
     let mut name = SmallVec::new();
     match share {
         None => name.push(NOT_SHARED),
@@ -154,10 +154,10 @@ fn name_of(share: Option<&Share>, connection: ConnectionId) -> SmallVec<[u8; 48]
                 SHARED
             });
             let group = share.name.as_bytes();
-            name.extend_from_slice(&group.len().to_be_bytes());
-            name.extend_from_slice(group);
+            name.extend_from_slice_copy(&group.len().to_be_bytes());
+            name.extend_from_slice_copy(group);
         }
     }
-    name.extend_from_slice(&connection.0.to_be_bytes());
+    name.extend_from_slice_copy(&connection.0.to_be_bytes());
     name
 }

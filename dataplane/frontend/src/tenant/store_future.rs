@@ -134,7 +134,7 @@ pub(crate) enum StoreFuture {
 }
 
 /// What the acknowledgement of one message waits for. Most wait for one store.
-pub(crate) type StoreFutures = SmallVec<[StoreFuture; 1]>;
+pub(crate) type StoreFutures = SmallVec<StoreFuture, 1>;
 
 /// Whether a message was stored.
 pub(crate) type StoreOutcome = Result<(), DeliveryError>;

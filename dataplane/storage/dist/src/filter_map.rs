@@ -14,7 +14,7 @@
 use std::fmt;
 use std::ops::ControlFlow;
 
-use smallvec::{SmallVec, smallvec};
+use smallvec::SmallVec;
 use tessera_mqtt::{TopicFilter, TopicName};
 
 use crate::radix::{Below, Branch, Node, Radix};
@@ -176,13 +176,13 @@ impl<V: Clone> FilterMap<V> {
 }
 
 /// The key of a value in the radix tree. Most need no memory from the heap.
-pub(crate) type Path = SmallVec<[u8; 128]>;
+pub(crate) type Path = SmallVec<u8, 128>;
 
 pub(crate) fn path(filter: &[u8], name: &[u8]) -> Path {
     let mut path = Path::with_capacity(filter.len() + 1 + name.len());
-    path.extend_from_slice(filter);
+    path.extend_from_slice_copy(filter);
     path.push(FILTER_END);
-    path.extend_from_slice(name);
+    path.extend_from_slice_copy(name);
     path
 }
 
@@ -208,7 +208,7 @@ struct Walk<'a, V> {
     bytes_left: usize,
     /// Nodes to visit, each with how much of the topic it matches, and with the length of the path
     /// to it.
-    pending: SmallVec<[(&'a Node<V>, MatchState, usize); PATHS_INLINE]>,
+    pending: SmallVec<(&'a Node<V>, MatchState, usize), PATHS_INLINE>,
 }
 
 /// What comes after reading the bytes of a label.
@@ -228,7 +228,7 @@ impl<'a, V> Walk<'a, V> {
             path: Vec::new(),
             filter_len: 0,
             bytes_left: bytes_max,
-            pending: smallvec![(root, MatchState::At(0), 0)],
+            pending: SmallVec::from([(root, MatchState::At(0), 0)]),
         }
     }
 
@@ -332,7 +332,7 @@ fn for_each_leaf<V>(
     path: &mut Vec<u8>,
     visit: &mut dyn FnMut(&[u8], &V) -> ControlFlow<()>,
 ) -> ControlFlow<()> {
-    let mut pending: SmallVec<[(&Node<V>, usize); PATHS_INLINE]> = smallvec![(node, path_len)];
+    let mut pending: SmallVec<(&Node<V>, usize), PATHS_INLINE> = SmallVec::from([(node, path_len)]);
     while let Some((node, path_len)) = pending.pop() {
         path.truncate(path_len);
         path.extend_from_slice(node.label());

@@ -172,9 +172,9 @@ pub(crate) struct Batch {
     /// The log index of the entry. It is the first half of the id of each block.
     pub(crate) index: u64,
     pub(crate) stored_at_ms: u64,
-    references: SmallVec<[IndexedReference; 1]>,
+    references: SmallVec<IndexedReference, 1>,
     /// Consecutive messages mostly have the same delivery, which is then decoded only once.
-    deliveries: SmallVec<[Delivery; 1]>,
+    deliveries: SmallVec<Delivery, 1>,
 }
 
 impl Batch {

@@ -19,7 +19,7 @@ use crate::session::Ownership;
 const BYTES_MAX: usize = 16 * 1024;
 
 /// A client identifier, or the name of a shared queue. Most are short enough to need no allocation.
-pub(crate) type QueueName = SmallVec<[u8; 32]>;
+pub(crate) type QueueName = SmallVec<u8, 32>;
 
 /// A queue has changed in a way that its readers must learn of.
 #[derive(Debug, Clone, PartialEq, Eq)]

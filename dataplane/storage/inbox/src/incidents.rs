@@ -130,7 +130,7 @@ mod tests {
     fn all_queues_are_counted_but_few_are_named_and_a_replay_does_not_count() {
         let (incidents, tenant) = (Incidents::since(10), TenantId::from_bytes([1; 16]));
         for at_ms in [9, 10, 11] {
-            let ended = |name| (QueueName::from_slice(&[name]), QueueIncident::Ended, 2);
+            let ended = |name| (QueueName::from([name]), QueueIncident::Ended, 2);
             incidents.add(tenant, at_ms, (1..=100).map(ended).collect());
         }
         let amounts = incidents.take(|_| true).remove(0).amounts;

@@ -148,7 +148,7 @@ impl Notice {
     pub(crate) fn decode(bytes: &Bytes) -> Option<(TenantId, Self)> {
         let mut reader = Reader::new(bytes);
         let (kind, tenant) = (reader.u8()?, TenantId::from_bytes(reader.id()?));
-        let name = QueueName::from_slice(reader.blob()?);
+        let name = QueueName::from(reader.blob()?);
         let has_rest = !reader.rest().is_empty();
         let notice = match kind {
             QUEUE_CHANGE if has_rest => {
@@ -223,7 +223,7 @@ mod tests {
 
     #[test]
     fn notices_are_golden() {
-        let name = || QueueName::from_slice(b"c");
+        let name = || QueueName::from(b"c");
         let change = |appended| {
             Notice::QueueChange(QueueChange {
                 name: name(),

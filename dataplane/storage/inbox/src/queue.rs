@@ -45,7 +45,7 @@ pub struct InsertRequest {
 }
 
 /// The queues that get one message. Most messages have one.
-pub type InsertTargets = SmallVec<[Target; 1]>;
+pub type InsertTargets = SmallVec<Target, 1>;
 
 /// Targets of messages that share a command. Each may change two rows more than others to make room.
 pub const SHARED_TARGETS_MAX: usize = 64;

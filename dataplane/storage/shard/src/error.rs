@@ -95,8 +95,8 @@ pub(crate) fn shows_damage(error: &redb::Error) -> bool {
     matches!(
         error,
         redb::Error::Corrupted(_)
-            | redb::Error::TableTypeMismatch { .. }
-            | redb::Error::TypeDefinitionChanged { .. }
+            | redb::Error::TableTypeMismatch(_)
+            | redb::Error::TypeDefinitionChanged(_)
             | redb::Error::TableIsMultimap(_)
             | redb::Error::TableDoesNotExist(_)
             | redb::Error::UpgradeRequired(_)

@@ -11,7 +11,7 @@ module "tessera" {
   source = "../../modules/kubernetes"
 
   namespace = "mqtt"
-  image     = "images.example.com/tessera:0.5.0"
+  image     = "images.example.com/tessera:0.6.0-dev"
   values = {
     secrets = { platformKey = "tessera-platform-key" }
     node    = { storage = "100Gi", options = { device-domain = "mqtt.example.com" } }

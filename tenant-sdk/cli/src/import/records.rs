@@ -10,7 +10,7 @@ use serde_json::Value;
 use super::found::{Location, Remark};
 
 /// What separates columns depends on the program and the country.
-const SEPARATORS: [u8; 4] = [b',', b';', b'\t', b'|'];
+const SEPARATORS: [u8; 4] = *b",;\t|";
 /// Rows above the header, such as a title.
 const ROWS_ABOVE_MAX: usize = 20;
 /// Bytes of a heading.

@@ -156,14 +156,14 @@ struct Waiting {
     first: Option<Pending>,
     others: Option<FuturesUnordered<Pending>>,
     /// The oldest first.
-    batches: SmallVec<[BatchedPublishes; 1]>,
+    batches: SmallVec<BatchedPublishes, 1>,
 }
 
 /// The publishes of a connection that wait for the same command, and for nothing else.
 struct BatchedPublishes {
     outcomes: Outcomes<StoreOutcome>,
     /// Each with its position in the command.
-    publishes: SmallVec<[(usize, PendingPublish); 1]>,
+    publishes: SmallVec<(usize, PendingPublish), 1>,
     /// How many of them have completed. Never all.
     completed: usize,
 }

@@ -7,7 +7,7 @@ use tessera_mqtt::FilterSpec;
 
 /// The subscriptions of a session, sorted by filter. Many sessions have only one, which needs no further memory here.
 #[derive(Debug, Default)]
-pub(crate) struct Subscriptions(SmallVec<[Subscription; 1]>);
+pub(crate) struct Subscriptions(SmallVec<Subscription, 1>);
 
 #[derive(Debug)]
 struct Subscription {
@@ -82,7 +82,7 @@ impl Subscriptions {
                     let count = rest.partition_point(|text| next.is_none_or(|next| **text < *next));
                     let new = rest[..count].iter().map(|text| Box::from(&**text));
                     self.0
-                        .insert_many(at, new.map(|text| Subscription { text, location }));
+                        .splice(at..at, new.map(|text| Subscription { text, location }));
                     count
                 }
             };

@@ -119,7 +119,7 @@ fn offer<W>(
     readiness_of: impl Fn(&W, usize) -> Readiness,
     give: impl Fn(&mut W, usize, Readiness) -> bool,
 ) -> bool {
-    let mut not_ready = SmallVec::<[(usize, Readiness); 8]>::new();
+    let mut not_ready = SmallVec::<(usize, Readiness), 8>::new();
     for step in 0..len {
         let at = first.wrapping_add(step) % len;
         let readiness = readiness_of(walk, at);
@@ -194,7 +194,7 @@ mod tests {
             let mut receiver = None;
             let readiness_of = |_: &Option<usize>, at: usize| members[at];
             offer(&mut receiver, (1, 3), readiness_of, |receiver, at, _| {
-                *receiver = Some(at).filter(|_| gone != Some(at));
+                *receiver = (gone != Some(at)).then_some(at);
                 receiver.is_some()
             });
             assert_eq!(receiver, Some(expected), "{members:?}");

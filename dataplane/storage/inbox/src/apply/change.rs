@@ -305,7 +305,7 @@ impl<'a> Change<'a> {
         let is_noted = |last: &QueueChange| last.appended.is_none() && *last.name == *name;
         if !changes.last().is_some_and(is_noted) {
             changes.push(QueueChange {
-                name: QueueName::from_slice(name),
+                name: QueueName::from(name),
                 appended: None,
             });
         }
@@ -316,13 +316,13 @@ impl<'a> Change<'a> {
         if amount > 0 {
             self.effects
                 .incidents
-                .push((QueueName::from_slice(queue), incident, amount));
+                .push((QueueName::from(queue), incident, amount));
         }
     }
 
     /// A client's registration was written or removed.
     pub(super) fn note_registered(&mut self, client: &[u8]) {
-        self.effects.registered.push(QueueName::from_slice(client));
+        self.effects.registered.push(QueueName::from(client));
     }
 
     /// A session ends, or continues a step, at this time.

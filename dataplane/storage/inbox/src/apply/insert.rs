@@ -70,7 +70,7 @@ pub(super) fn insert_all(
     let expired = inserts
         .iter()
         .map(|insert| has_expired(insert.body, now_ms));
-    let Some(expired) = expired.collect::<Option<SmallVec<[bool; SHARED_TARGETS_MAX]>>>() else {
+    let Some(expired) = expired.collect::<Option<SmallVec<bool, SHARED_TARGETS_MAX>>>() else {
         return Ok(Reply::Malformed);
     };
     let targets = inserts.iter().map(|insert| insert.targets.len()).sum();

@@ -51,7 +51,7 @@ impl WriteBuffer {
     pub(super) fn put_session(&mut self, name: &[u8], row: &SessionRow) {
         match self.sessions.get_mut(name) {
             Some(there) => *there = *row,
-            None => drop(self.sessions.insert(QueueName::from_slice(name), *row)),
+            None => drop(self.sessions.insert(QueueName::from(name), *row)),
         }
     }
 
@@ -64,7 +64,7 @@ impl WriteBuffer {
     }
 
     pub(super) fn put_batch(&mut self, name: &[u8], batch: OpenBatch) {
-        self.batches.insert(QueueName::from_slice(name), batch);
+        self.batches.insert(QueueName::from(name), batch);
     }
 
     /// Writes the batch of one queue.

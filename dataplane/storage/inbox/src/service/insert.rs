@@ -118,7 +118,7 @@ impl Inbox {
     ) -> impl Future<Output = Result<Vec<InsertOutcome>, InsertError>> + Send + use<> {
         let bodies = Bodies::of(requests);
         // Each target, with the position of its request.
-        let mut targets = SmallVec::<[_; 4]>::with_capacity(requests.len());
+        let mut targets = SmallVec::<_, 4>::with_capacity(requests.len());
         for (of, request) in requests.iter().enumerate() {
             targets.extend(request.targets.iter().map(|target| (of, target)));
         }
@@ -279,7 +279,7 @@ fn partition_of(tenant: TenantId, request: &InsertRequest, target: &Target) -> T
 /// The bodies of the messages that share a command, in one buffer.
 struct Bodies {
     bytes: Writer,
-    ranges: SmallVec<[Range<usize>; 4]>,
+    ranges: SmallVec<Range<usize>, 4>,
 }
 
 impl Bodies {

@@ -8,7 +8,9 @@ use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
 use parking_lot::RwLock;
-use redb::{Builder, DatabaseError, Durability, ReadOnlyTable, ReadableDatabase as _};
+use redb::{
+    Builder, DatabaseError, Durability, ReadOnlyTable, ReadableDatabase as _, ReadableTable as _,
+};
 
 use crate::disk::Storage;
 use crate::disk::bulk_write::write_rows;

@@ -15,7 +15,7 @@ use std::sync::Arc;
 
 use parking_lot::Mutex;
 use redb::backends::FileBackend;
-use redb::{BackendError, DatabaseError, StorageBackend};
+use redb::{BackendError, StorageBackend};
 use rustix::fs::{FallocateFlags, fallocate};
 use rustix::io::Errno;
 
@@ -185,13 +185,9 @@ pub(crate) struct ReservedFile {
 }
 
 impl ReservedFile {
-    pub(crate) fn new(
-        plain: File,
-        reserve: Reserve,
-        writeback: Writeback,
-    ) -> Result<Self, DatabaseError> {
+    pub(crate) fn new(plain: File, reserve: Reserve, writeback: Writeback) -> io::Result<Self> {
         Ok(Self {
-            file: FileBackend::new(plain.try_clone()?)?,
+            file: FileBackend::new(plain.try_clone()?),
             plain,
             reserve,
             steps: SyncSteps::new(writeback),
@@ -200,31 +196,33 @@ impl ReservedFile {
 }
 
 impl StorageBackend for ReservedFile {
-    fn len(&self) -> io::Result<u64> {
+    fn len(&self) -> Result<u64, BackendError> {
         self.file.len()
     }
 
-    fn read(&self, offset: u64, out: &mut [u8]) -> io::Result<()> {
+    fn read(&self, offset: u64, out: &mut [u8]) -> Result<(), BackendError> {
         self.file.read(offset, out)
     }
 
-    fn set_len(&self, len: u64) -> io::Result<()> {
+    fn set_len(&self, len: u64) -> Result<(), BackendError> {
         if self.steps.has_steps() {
             free_behind(&self.plain, len, &self.steps)?;
         }
-        self.reserve.with_room(|| self.file.set_len(len))
+        Ok(self.reserve.with_room(|| Ok(self.file.set_len(len)?))?)
     }
 
-    fn sync_data(&self) -> io::Result<()> {
-        self.steps.sync(&self.plain).map(drop)
+    fn sync_data(&self) -> Result<(), BackendError> {
+        self.steps.sync(&self.plain)?;
+        Ok(())
     }
 
-    fn write(&self, offset: u64, data: &[u8]) -> io::Result<()> {
-        self.reserve.with_room(|| self.file.write(offset, data))?;
-        self.steps.after_write(&self.plain, data.len())
+    fn write(&self, offset: u64, data: &[u8]) -> Result<(), BackendError> {
+        self.reserve
+            .with_room(|| Ok(self.file.write(offset, data)?))?;
+        Ok(self.steps.after_write(&self.plain, data.len())?)
     }
 
-    fn close(&self) -> io::Result<()> {
+    fn close(&self) -> Result<(), BackendError> {
         self.file.close()
     }
 

@@ -2,7 +2,7 @@
 
 use std::io;
 
-use redb::{Database, ReadableDatabase as _};
+use redb::{Database, ReadableDatabase as _, ReadableTable as _};
 use tessera_tenancy::{ClusterId, Incarnation, NodeId};
 
 use crate::bytes_io::Reader;

@@ -50,7 +50,7 @@ pub struct NewNotices {
 }
 
 /// The subjects of one notice. No store needs more than two.
-type Subjects = SmallVec<[Subject; 2]>;
+type Subjects = SmallVec<Subject, 2>;
 
 #[derive(Debug)]
 enum Recipients {

@@ -52,8 +52,9 @@ impl InstallMark {
     fn encode(&self) -> Result<Vec<u8>, RowError> {
         let mut out = self.len.to_le_bytes().to_vec();
         out.extend_from_slice(&self.check.to_le_bytes());
-        postcard::to_extend(&WireSnapshotMeta::from(&self.meta), out)
-            .map_err(|error| RowError::Storage(error.to_string().into()))
+        postcard::to_extend(&WireSnapshotMeta::from(&self.meta), &mut out)
+            .map_err(|error| RowError::Storage(error.to_string().into()))?;
+        Ok(out)
     }
 
     fn decode(bytes: &[u8]) -> Option<Self> {

@@ -13,7 +13,7 @@ use std::ops::{Bound, ControlFlow};
 use std::sync::Arc;
 
 use bytes::Bytes;
-use redb::{ReadOnlyTable, ReadTransaction, WriteTransaction};
+use redb::{ReadOnlyTable, ReadTransaction, ReadableTable as _, WriteTransaction};
 use tessera_tenancy::TenantId;
 use tokio::time::Instant;
 
@@ -33,8 +33,8 @@ const ROWS_PER_CLOCK: usize = 256;
 /// The keys from the first one on, and before the second one, if there is any.
 pub(super) type Span<'a> = (&'a [u8], Option<&'a [u8]>);
 
-type StoredRows = redb::Range<'static, &'static [u8], &'static [u8]>;
-type StoredBytes = redb::AccessGuard<'static, &'static [u8]>;
+type StoredRows<'t> = redb::Range<'t, &'static [u8], &'static [u8]>;
+type StoredBytes<'t> = redb::AccessGuard<'t, &'static [u8]>;
 
 /// The value of a row, by where it was found.
 enum Value<'a> {
@@ -246,7 +246,7 @@ impl Table {
         Ok(())
     }
 
-    fn stored_rows(&self, (from, until): Span<'_>) -> Result<StoredRows, RowError> {
+    fn stored_rows(&self, (from, until): Span<'_>) -> Result<StoredRows<'_>, RowError> {
         if self.verifies_edges {
             let before = self
                 .stored
@@ -262,16 +262,14 @@ impl Table {
             Bound::Included(from),
             until.map_or(Bound::Unbounded, Bound::Excluded),
         );
-        self.stored
-            .range::<&[u8]>(bounds)
-            .map_err(RowError::storage)
+        self.stored.range(bounds).map_err(RowError::storage)
     }
 
-    fn next_stored(
+    fn next_stored<'t>(
         &self,
-        rows: &mut StoredRows,
+        rows: &mut StoredRows<'t>,
         until: Option<&[u8]>,
-    ) -> Result<Option<(StoredBytes, StoredBytes)>, RowError> {
+    ) -> Result<Option<(StoredBytes<'t>, StoredBytes<'t>)>, RowError> {
         let Some(row) = rows.next().transpose().map_err(RowError::storage)? else {
             return Ok(None);
         };

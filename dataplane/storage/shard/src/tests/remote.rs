@@ -285,7 +285,7 @@ fn a_commit_beside_a_new_interest_is_read_or_told_however_often_interests_change
             join(reading, nodes.cluster.add(1, 7, &name)).await.0
         };
         let changing = async {
-            for number in 0_u64.. {
+            for number in 0..u64::MAX {
                 drop(declare(&number.to_le_bytes()).await);
             }
         };

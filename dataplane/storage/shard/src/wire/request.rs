@@ -352,9 +352,7 @@ fn read_snapshot(whole: &Bytes, mut reader: Reader<'_>) -> Option<SnapshotPart> 
 }
 
 fn put_serde(out: &mut Vec<u8>, value: &impl Serialize) -> Option<()> {
-    let taken = std::mem::take(out);
-    *out = postcard::to_extend(value, taken).ok()?;
-    Some(())
+    postcard::to_extend(value, out).ok()
 }
 
 fn read_serde<T: DeserializeOwned>(reader: Reader<'_>) -> Option<T> {

@@ -65,7 +65,7 @@ impl Change<'_> {
             },
         };
         self.effects.queue_changes.push(QueueChange {
-            name: QueueName::from_slice(name),
+            name: QueueName::from(name),
             appended: Some(appended),
         });
     }

@@ -3,8 +3,8 @@ use std::io::Read as _;
 use std::rc::Rc;
 
 use redb::{
-    Builder, Database, ReadableDatabase as _, ReadableTableMetadata as _, StorageBackend as _,
-    TableDefinition,
+    Builder, CompactionMode, Database, ReadableDatabase as _, ReadableTableMetadata as _,
+    StorageBackend as _, TableDefinition,
 };
 
 use super::*;
@@ -104,7 +104,7 @@ fn a_state_file_is_whole_after_a_kill_between_two_holes() {
         *counted.borrow_mut() += 1;
     });
     // Other commits shorten the file too, but only if no page of theirs happens to be near its end.
-    database.compact().unwrap();
+    database.compact(CompactionMode::Balanced).unwrap();
     assert!(*kills.borrow() >= 4, "{kills:?}");
 }
 

@@ -1,5 +1,7 @@
 //! Converts between the types of openraft and our formats.
 
+use std::error::Error;
+
 use openraft::raft::{
     AppendEntriesRequest, AppendError, AppendResult, TransferLeaderError, TransferLeaderRequest,
     TransferLeaderResponse, VoteRequest, VoteResponse,
@@ -14,8 +16,8 @@ use crate::log::raft_types::{
 };
 
 /// The members as log entries and the state have them.
-pub(crate) fn encode_membership(members: &Membership) -> postcard::Result<Vec<u8>> {
-    postcard::to_stdvec(&WireMembership::from(members))
+pub(crate) fn encode_membership(members: &Membership) -> Result<Vec<u8>, impl Error + use<>> {
+    postcard::to_vec(&WireMembership::from(members))
 }
 
 /// `None` if the bytes are damaged.

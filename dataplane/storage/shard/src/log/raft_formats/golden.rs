@@ -22,7 +22,7 @@ where
     T: PartialEq + Debug,
 {
     let released = fields.replace(' ', "");
-    assert_eq!(encode_hex(&postcard::to_stdvec(wire).unwrap()), released);
+    assert_eq!(encode_hex(&postcard::to_vec(wire).unwrap()), released);
     let read: W = postcard::from_bytes(&decode_hex(&released).unwrap()).unwrap();
     assert_eq!(&read.into(), value);
 }

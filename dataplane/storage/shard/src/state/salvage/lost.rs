@@ -28,10 +28,8 @@ impl LostTenants {
 
     /// Whether a tenant, or a partition of it, has lost its rows in a store.
     pub fn contains(&self, kind: StoreKind, tenant: TenantId) -> bool {
-        let of_store = self
-            .0
-            .chunks_exact(ENTRY_LEN)
-            .filter(|entry| entry[0] == kind.code());
+        let (entries, _) = self.0.as_chunks::<ENTRY_LEN>();
+        let of_store = entries.iter().filter(|entry| entry[0] == kind.code());
         let mut spans = of_store.map(|entry| tenant_of(&entry[1..])..=tenant_of(&entry[17..]));
         spans.any(|span| tenant.with_partitions().any(|id| span.contains(&id)))
     }

@@ -3,7 +3,7 @@
 use std::ops::RangeInclusive;
 use std::panic::{AssertUnwindSafe, catch_unwind};
 
-use redb::{ReadOnlyTable, ReadTransaction, ReadableTableMetadata as _};
+use redb::{ReadOnlyTable, ReadTransaction, ReadableTable as _, ReadableTableMetadata as _};
 use tessera_tenancy::TenantId;
 
 use crate::disk::checksum::{Definition, Tag, correct_one_bit, unseal};
