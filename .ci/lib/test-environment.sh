@@ -10,7 +10,8 @@ export TESSERA_DATABASE_TIMEOUT_MS=20000
 
 # usage: run_fixed STAGE...
 run_fixed() {
-    # With these two, the other packages can be installed beside the build.
-    { command -v python3 && command -v cc; } >/dev/null || .ci/prepare
+    .ci/toolchains python node
+    # With a C compiler, the other packages can be installed beside the build.
+    command -v cc >/dev/null || .ci/prepare
     python3 -B .ci/lib/fixed_set.py "$@"
 }

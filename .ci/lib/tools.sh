@@ -45,6 +45,15 @@ need_debian_servers() {
     PATH=$servers/usr/bin:$PATH
 }
 
+# Installs a minimal Debian 12, from the sources of this machine if it is one. Needs mmdebstrap.
+# usage: make_debian_12 TARGET [OPTION_OF_MMDEBSTRAP...]
+make_debian_12() {
+    local sources
+    mapfile -t sources < <(find /etc/apt -name sources.list -o -name debian.sources)
+    grep -qx VERSION_CODENAME=bookworm /etc/os-release || sources=()
+    "${as_root[@]}" mmdebstrap --quiet --variant=minbase --dpkgopt=force-unsafe-io "${@:2}" bookworm "$1" "${sources[@]}"
+}
+
 # Sets $conda to the folder that has the packages.
 need_conda() {
     conda=$cache/conda-$(cksum <<<"$*" | cut -d' ' -f1)
@@ -64,11 +73,6 @@ need_terraform_and_helm() {
     export CHECKPOINT_DISABLE=1 TF_IN_AUTOMATION=1 TF_INPUT=0 TF_CLI_CONFIG_FILE=/dev/null
 }
 
-# Debian 12 has Node.js 18, and Vite needs 20.19 or 22.12.
-need_node() {
-    node --eval 'process.exit(process.features.require_module ? 0 : 1)' || need_conda 'nodejs>=22.12'
-}
-
 # Installs the packages of the lock file in this folder, unless they are there.
 need_npm_packages() (
     lock_installing
@@ -79,13 +83,13 @@ need_npm_packages() (
 )
 
 need_go() {
-    command -v go >/dev/null || need_conda 'go-nocgo>=1.26'
+    .ci/toolchains go
     # Most of the time goes into compiling dependencies, so they are not optimised.
     export CGO_ENABLED=0 GOGC=400 GOFLAGS="-buildvcs=false '-gcflags=all=-N -l -dwarf=false'"
 }
 
 need_telegraf() {
-    local version=1.37.2 plugins=inputs.mqtt_consumer,outputs.postgresql,parsers.json
+    local version=1.41.0 plugins=inputs.mqtt_consumer,outputs.postgresql,parsers.json
     local installed=$user_cache/telegraf-$version-optimized-$plugins
     if [ ! -x "$installed/telegraf" ]; then
         need_go

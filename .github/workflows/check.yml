@@ -15,7 +15,7 @@ jobs:
   run:
     runs-on: ubuntu-24.04
     container:
-      image: rust:1.95-bookworm
+      image: rust:1.100-bookworm
       # Tests create network namespaces, mount file systems, and keep their files in memory.
       options: --privileged --init --shm-size 6g
     steps:
@@ -24,10 +24,29 @@ jobs:
           # `cargo install --git` cannot clone a shallow repository.
           fetch-depth: 0
           persist-credentials: false
+      - uses: actions/setup-node@v5
+        with:
+          node-version: 26
+      - uses: actions/setup-go@v6
+        with:
+          go-version: "1.27"
+          cache: false
+      - uses: actions/setup-java@v5
+        with:
+          distribution: temurin
+          java-version: 25
+      - uses: stCarolas/setup-maven@v5
+        with:
+          maven-version: 3.10.3
+      # The builds of actions/setup-python need a newer C library than this container has.
       - uses: mamba-org/setup-micromamba@v2
+        id: conda
         with:
           micromamba-binary-path: /usr/local/bin/micromamba
           init-shell: none
+          environment-name: python
+          create-args: python=3.15
+      - run: echo "${{ steps.conda.outputs.environment-path }}/bin" >>"$GITHUB_PATH"
       - run: git config --global --add safe.directory "$GITHUB_WORKSPACE"
       - run: ${{ inputs.command }}
       - if: inputs.artifact
