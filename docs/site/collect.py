@@ -5,6 +5,7 @@ Each file keeps its path, so relative links work as they do on a code host. Run 
 usage: collect.py FOLDER
 """
 
+import html
 import os
 import re
 import shutil
@@ -16,6 +17,7 @@ import rest_reference
 SUMMARY = Path("docs/SUMMARY.md")
 # Code is matched too, so that what looks like a link inside it is skipped.
 CODE_OR_LINK = re.compile(r"```.*?```|`[^`]*`|(?<=\]\()(?P<file>[^):#]+)(?=[)#])", re.DOTALL)
+DIAGRAM = re.compile(r"^```mermaid\n(?P<source>.*?)^```$", re.DOTALL | re.MULTILINE)
 
 
 def linked_file(page: Path, link: str) -> Path:
@@ -33,6 +35,11 @@ def path_in_site(file: Path) -> Path:
     return file.with_name(file.name + ".txt")
 
 
+def mark_diagrams(markdown: str) -> str:
+    """Mermaid draws the elements of its class."""
+    return DIAGRAM.sub(lambda match: f'<pre class="mermaid">{html.escape(match["source"])}</pre>', markdown)
+
+
 def copy_page(page: Path, site: Path, destination: Path) -> set[Path]:
     """Returns the files that the page links to."""
     linked: set[Path] = set()
@@ -44,7 +51,7 @@ def copy_page(page: Path, site: Path, destination: Path) -> set[Path]:
         linked.add(file)
         return os.path.relpath(site / path_in_site(file), destination.parent)
 
-    destination.write_text(CODE_OR_LINK.sub(relink, page.read_text()))
+    destination.write_text(mark_diagrams(CODE_OR_LINK.sub(relink, page.read_text())))
     return linked
 
 
