@@ -27,11 +27,14 @@ mod integrations;
     reason = "a customer's program does not fail when another error code comes"
 )]
 mod program;
+mod service;
+mod templates;
 
 const FIRST: Release = Release("9e0f034");
 const SECOND: Release = Release("3d58365");
 const THIRD: Release = Release("911f9e46");
 const FOURTH: Release = Release("d0131bd2");
+const FIFTH: Release = Release("d90abe7f");
 const CONNACK: u8 = 0x20;
 const PUBREC: u8 = 0x50;
 const PUBREL: u8 = 0x62;
@@ -75,6 +78,11 @@ impl Release {
             assert!(page.lines().any(|found| found == line), "{which}: {line}");
         }
     }
+}
+
+fn has_members(now: &Value, recorded: &Value) -> bool {
+    let mut members = recorded.as_object().unwrap().iter();
+    members.all(|(name, member)| now[name] == *member)
 }
 
 /// The arguments of a node without a control plane, for this folder of the unpacked data.

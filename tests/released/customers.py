@@ -1,6 +1,7 @@
 """People, bills, bans, an event log and a spread tenant. All belong to the organization `orchard`.
 
 d0131bd2 has added the second factor, the parties of the invoice, the credit, the branding and the tenant `portal`.
+d90abe7f has added the tax note.
 """
 
 import base64
@@ -116,6 +117,7 @@ def close_an_invoice(dev: Installation, login: Login) -> None:
     dev.api("PUT", "/v1/platform/seller", seller)
     dev.api("PATCH", ORCHARD, {"billing_address": "Am Markt 1, Bremen", "tax_id": "DE123456789"})
     dev.api("PUT", "/v1/platform/organizations/orchard/customer-id", {"customer_id": "C-1042"})
+    dev.api("PUT", "/v1/platform/organizations/orchard/tax-note", {"tax_note": "Reverse charge"})
     dev.api("POST", "/v1/platform/organizations/orchard/credits", {"amount": 1_000_000, "description": "Welcome"})
     scale = Client(dev.ready["mqtt_port"], **login, client_id="scale")
     for _ in range(5):

@@ -42,7 +42,7 @@ class Installation:
         self.process.send_signal(signal.SIGTERM)
         self.process.wait(60)
 
-    def __enter__(self) -> "Installation":
+    def __enter__(self) -> Installation:
         return self
 
     def __exit__(self, *_: object) -> None:
@@ -67,6 +67,10 @@ class Installation:
 
     def api(self, method: str, path: str, body: dict[str, Any] | None = None) -> Any:
         return json.loads(self.request(method, path, body) or "null")
+
+    def wait_for(self, path: str, **expected: object) -> None:
+        """Waits until the answer has these members."""
+        wait_until(lambda: expected.items() <= self.api("GET", path).items())
 
     def request(self, method: str, path: str, body: dict[str, Any] | None = None) -> str:
         request = urllib.request.Request(

@@ -114,18 +114,26 @@ def with_certificates(dev: Installation) -> list[Device]:
     ]
 
 
-def with_tokens(dev: Installation) -> list[Device]:
-    def encode(data: bytes) -> str:
-        return base64.urlsafe_b64encode(data).decode().rstrip("=")
+def encode(data: bytes) -> str:
+    return base64.urlsafe_b64encode(data).decode().rstrip("=")
 
+
+def key_set(key: bytes) -> dict[str, Any]:
+    return {"keys": [{"kty": "oct", "k": encode(key)}]}
+
+
+def signed_token(key: bytes, claims: dict[str, str]) -> str:
+    parts = ({"alg": "HS256"}, {**claims, "exp": TOKEN_EXPIRY})
+    signed = ".".join(encode(json.dumps(part).encode()) for part in parts)
+    return f"{signed}.{encode(hmac.digest(key, signed.encode(), 'sha256'))}"
+
+
+def with_tokens(dev: Installation) -> list[Device]:
     def device(name: str, aud: str, **members: Any) -> Device:
         key, issuer = hashlib.sha256(name.encode()).digest(), f"https://{name}.invalid"
-        keys = {"keys": [{"kty": "oct", "k": encode(key)}]}
-        body = {"issuer": issuer, "keys": keys, "algorithms": ["HS256"], **members}
+        body = {"issuer": issuer, "keys": key_set(key), "algorithms": ["HS256"], **members}
         dev.api("PUT", f"{FLEET}/token-issuers/{name}", body)
-        claims = {"iss": issuer, "sub": name, "aud": aud, "exp": TOKEN_EXPIRY}
-        signed = ".".join(encode(json.dumps(part).encode()) for part in ({"alg": "HS256"}, claims))
-        return Device(f"token {name}", name, f"{signed}.{encode(hmac.digest(key, signed.encode(), 'sha256'))}")
+        return Device(f"token {name}", name, signed_token(key, {"iss": issuer, "sub": name, "aud": aud}))
 
     return [
         device("with-audience", "broker", audience="broker", policy_name="own"),

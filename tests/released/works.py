@@ -16,8 +16,8 @@ from mqtt import Client
 WORKS = "/v1/tenants/works"
 AUTHORIZATION = "Bearer token of the backend"
 PASSWORD = "password of the target"
-# After so many refusals in a row, that release pauses an integration.
-REFUSALS_MAX = 100
+# After so many refusals in a row, 0.4.0 paused an integration. The tests expect the same backlog of each release.
+REFUSALS = 100
 # The members of a status that depend neither on the time nor on workers.
 STATUS_MEMBERS = ("backlog_messages", "backlog_bytes", "oldest_message_at", "dead_letters", "delivered", "dropped")
 # The type of the content, a response topic, correlation data and a user property.
@@ -27,7 +27,7 @@ PROPERTIES = b"\x03\x00\x04text" + b"\x08\x00\x05reply" + b"\x09\x00\x02\x00\xff
 class Handler(BaseHTTPRequestHandler):
     """Refuses the payloads that begin with `refused`, and is unavailable for those that begin with `waits`."""
 
-    server: "WebService"
+    server: WebService
 
     def do_POST(self) -> None:
         messages = json.loads(self.rfile.read(int(self.headers["Content-Length"])))["messages"]
@@ -51,7 +51,7 @@ class WebService(ThreadingHTTPServer):
 
 
 class Integrations:
-    """`backend` is failing, `refusing` has paused itself, and the others were paused from the beginning."""
+    """`backend` is failing, `refusing` was paused after many refusals, and the others were paused from the beginning."""
 
     def __init__(self, dev: Installation) -> None:
         self.dev, self.service = dev, WebService()
@@ -67,15 +67,15 @@ class Integrations:
         self.create("backend", "plant/#", {"http": http})
         self.create("refusing", "junk/#", {"http": http})
         self.create("parallel", "plant/#", {"http": {**http, "format": "single"}}, consumers=3, paused=True)
-        login = {"username": "writer", "password": PASSWORD}
-        postgresql = {"host": "127.0.0.1", "port": port, "database": "iot", "table": "iot.readings", **login}
-        self.create("history", "plant/#", {"postgresql": postgresql}, paused=True)
-        kafka = {"brokers": [f"127.0.0.1:{port}"], "topic": "readings", "sasl_mechanism": "scram_sha_512", **login}
-        self.create("stream", "plant/#", {"kafka": kafka}, paused=True)
         authority = issue(self.dev.root, "authority", "Former broker")
         client = issue(self.dev.root, "device", "bridge", authority).pem()
-        tls = {"ca_certificate": authority.file.read_text(), "client_certificate": client["certificate"]}
-        mqtt = {"url": f"mqtts://127.0.0.1:{port}", "direction": "in", "client_key": client["key"], **tls, **login}
+        login = {"username": "writer", "password": PASSWORD, "ca_certificate": authority.file.read_text(), "verify_ca_only": True}
+        postgresql = {"host": "127.0.0.1", "port": port, "database": "iot", "table": "iot.readings", **login}
+        self.create("history", "plant/#", {"postgresql": postgresql}, paused=True)
+        login |= {"client_certificate": client["certificate"], "client_key": client["key"]}
+        kafka = {"brokers": [f"127.0.0.1:{port}"], "topic": "readings", "sasl_mechanism": "scram_sha_512", **login}
+        self.create("stream", "plant/#", {"kafka": kafka}, paused=True)
+        mqtt = {"url": f"mqtts://127.0.0.1:{port}", "direction": "in", **login}
         self.create("from-old", "up/#", {"mqtt": mqtt}, paused=True)
 
     def create(self, name: str, topics: str, target: dict[str, Any], **members: object) -> None:
@@ -87,7 +87,7 @@ class Integrations:
         return self.dev.api("GET", f"{WORKS}/integrations/{name}/status")
 
     def wait_for(self, name: str, **expected: object) -> None:
-        wait_until(lambda: expected.items() <= self.status(name).items())
+        self.dev.wait_for(f"{WORKS}/integrations/{name}/status", **expected)
 
     def publish(self, topic: str, *payloads: str) -> Client:
         device = Client(self.dev.ready["mqtt_port"], **self.login, client_id="press")
@@ -100,8 +100,12 @@ class Integrations:
         self.wait_for("backend", delivered=1, dead_letters=2, backlog_messages=0)
         self.publish("plant/press", "waits 1", "waits 2")
         self.wait_for("backend", state="failing", backlog_messages=2)
-        self.publish("junk/1", *(f"refused junk {number}" for number in range(REFUSALS_MAX + 2)))
-        self.wait_for("refusing", state="paused", dead_letters=REFUSALS_MAX, backlog_messages=2)
+        junk = [f"refused junk {number}" for number in range(REFUSALS + 2)]
+        self.publish("junk/1", *junk[:REFUSALS])
+        self.wait_for("refusing", dead_letters=REFUSALS, backlog_messages=0)
+        self.dev.api("POST", f"{WORKS}/integrations/refusing/pause?wait=applied")
+        self.wait_for("refusing", state="paused")
+        self.publish("junk/1", *junk[REFUSALS:])
 
     def stop_worker(self) -> None:
         """It keeps its connections and the messages that it has not acknowledged, but no longer writes to the database."""

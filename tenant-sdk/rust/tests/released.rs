@@ -31,7 +31,7 @@ macro_rules! have_only_these_members {
 macro_rules! have_at_least_these_members {
     ($($type:ident { $($member:ident),* $(,)? })*) => {
         $(const _: fn(&$type) = |whole| {
-            let $type { $($member: _,)* .. } = whole;
+            $(let _member = &whole.$member;)*
         };)*
     };
 }
@@ -52,6 +52,8 @@ macro_rules! have_at_least_these_cases {
     };
 }
 
+#[path = "released/fifth.rs"]
+mod fifth;
 #[path = "released/fourth.rs"]
 mod fourth;
 #[path = "released/second.rs"]

@@ -3,11 +3,13 @@
 use std::fs;
 
 use serde_json::Value;
+use tessera_sdk::rest::Client;
 
 use super::customers::assert_spread_tenant_has;
 use super::devices::{Server, assert_all_resume};
 use super::integrations::assert_restored_integration_goes_on;
-use super::{FOURTH, Release, SECOND, THIRD};
+use super::templates::assert_restored_tenants_are_whole;
+use super::{FIFTH, FOURTH, Release, SECOND, THIRD};
 use crate::dev::{Dev, Sandbox, text};
 
 async fn run(sandbox: &Sandbox, line: &str) -> String {
@@ -45,22 +47,41 @@ async fn backups_of_the_third_release_are_restored_and_its_names_are_kept() {
     dev.stop().await;
 }
 
-/// The backup `works` is encrypted, and has integrations.
 #[tokio::test]
 async fn backups_of_the_fourth_release_are_restored_and_its_names_are_kept() {
     let sandbox = Sandbox::new();
-    let backups = [("fleet", "all"), ("hooks", "hooks"), ("spread", "all")];
-    let mut dev = restore_and_check(FOURTH, &sandbox, &backups).await;
-    assert_spread_tenant_has(FOURTH, &["before the backup"], &[sandbox.mqtt_port]).await;
+    restore_with_works(FOURTH, &sandbox, &[]).await.stop().await;
+}
 
-    let (identity, secrets) = (sandbox.path("backup.key"), FOURTH.json("secrets.json"));
+/// The backup `all` has a will, caps, and the copies of a template.
+#[tokio::test]
+async fn backups_of_the_fifth_release_are_restored_and_its_names_are_kept() {
+    let sandbox = Sandbox::new();
+    let first = [("north", "all"), ("south", "all")];
+    let mut dev = restore_with_works(FIFTH, &sandbox, &first).await;
+    assert_restored_tenants_are_whole(&platform_client(&dev), sandbox.mqtt_port).await;
+    dev.stop().await;
+}
+
+fn platform_client(dev: &Dev) -> Client {
+    let [url, key] = ["api_url", "platform_api_key"].map(|name| dev.ready[name].as_str().unwrap());
+    Client::builder(url).api_key(key).build().unwrap()
+}
+
+/// Restores `first`, and then what every release from the fourth on has. The backup `works` is encrypted, and has integrations.
+async fn restore_with_works(release: Release, sandbox: &Sandbox, first: &[(&str, &str)]) -> Dev {
+    let common = [("fleet", "all"), ("hooks", "hooks"), ("spread", "all")];
+    let dev = restore_and_check(release, sandbox, &[first, &common].concat()).await;
+    assert_spread_tenant_has(release, &["before the backup"], &[sandbox.mqtt_port]).await;
+
+    let (identity, secrets) = (sandbox.path("backup.key"), release.json("secrets.json"));
     fs::write(&identity, secrets["identity"].as_str().unwrap()).unwrap();
     let backup = sandbox.path("released/backups/works");
     let (backup, identity) = (backup.display(), identity.display());
     let restore = format!("restore tenant works --from {backup} --identity {identity} --yes");
-    run(&sandbox, &restore).await;
-    assert_restored_integration_goes_on(&dev).await;
-    dev.stop().await;
+    run(sandbox, &restore).await;
+    assert_restored_integration_goes_on(release, platform_client(&dev)).await;
+    dev
 }
 
 /// `backups` has each tenant with the folder from which it is restored.

@@ -15,8 +15,9 @@ use super::control_plane::ControlPlane;
 use super::customers::{assert_ban_holds, assert_event_log_goes_on, assert_spread_tenant_has};
 use super::devices::{Server, assert_all_resume};
 use super::integrations::assert_integrations_go_on;
+use super::templates::{assert_node_enforces_copies_and_caps, assert_template_goes_on};
 use super::{
-    FOURTH, Release, SECOND, THIRD, assert_credentials, assert_sessions_and_messages,
+    FIFTH, FOURTH, Release, SECOND, THIRD, assert_credentials, assert_sessions_and_messages,
     node_arguments,
 };
 use crate::dev::{Sandbox, TIMEOUT, free_port, text, until};
@@ -245,7 +246,23 @@ async fn three_nodes_have_all_data_of_the_fourth_release_and_its_integrations_go
     let cluster = Cluster::start(FOURTH).await;
     cluster.assert_content(FOURTH).await;
     let control = cluster.raise_and_assert_customers(FOURTH).await;
-    assert_integrations_go_on(&cluster.sandbox, &control, cluster.servers[0].mqtt_port).await;
+    let port = cluster.servers[0].mqtt_port;
+    assert_integrations_go_on(FOURTH, &cluster.sandbox, &control, port).await;
+}
+
+#[tokio::test]
+async fn three_nodes_have_all_data_of_the_fifth_release_and_its_template_goes_on() {
+    let cluster = Cluster::start_with(FIFTH, None, &json!({})).await;
+    assert_eq!(cluster.level().await, 6);
+    cluster.assert_content(FIFTH).await;
+    for server in &cluster.servers {
+        assert_node_enforces_copies_and_caps(server.mqtt_port).await;
+    }
+    let control = cluster.raise_and_assert_customers(FIFTH).await;
+    let port = cluster.servers[0].mqtt_port;
+    let (mut service, _worker) =
+        assert_integrations_go_on(FIFTH, &cluster.sandbox, &control, port).await;
+    assert_template_goes_on(&control, &mut service, port).await;
 }
 
 #[tokio::test]

@@ -1,44 +1,35 @@
-//! Looks for what `works.py` has left in the fourth release: the backlogs, dead letters and secrets of integrations.
+//! Looks for what `works.py` has left from the fourth release on: the backlogs, dead letters and secrets of integrations.
 
 use std::collections::BTreeSet;
 
 use serde_json::{Value, json};
 use tessera_api_types::IntegrationMessage;
 use tessera_sdk::rest::Client;
-use tessera_sdk::webhook::{HeaderMap, Verifier};
-use tokio::sync::mpsc;
-use tokio::time::timeout;
+use tokio::process::Child;
 
-use super::FOURTH;
 use super::control_plane::{ALLOW_LOOPBACK, ControlPlane};
+use super::service::{AUTHORIZATION, Service};
+use super::{Release, has_members};
 use crate::clients::v5;
-use crate::dev::{Dev, Sandbox, TIMEOUT, free_port, until};
+use crate::dev::{Sandbox, free_port, until};
 use crate::figures::get;
-use crate::integrations_page::web_service;
 use crate::standalone::start_node;
 
 const TENANT: &str = "works";
-const AUTHORIZATION: &str = "Bearer token of the backend";
 
 /// The tenant, and the web service to which it delivers.
 struct Works {
     rest: Client,
     recorded: Value,
-    service_url: String,
-    requests: mpsc::Receiver<(HeaderMap, Vec<u8>)>,
-    /// By the name of the integration.
-    signing_secrets: Value,
+    service: Service,
 }
 
 impl Works {
-    async fn new(api_url: &str, key: &str) -> Self {
-        let (service_url, requests) = web_service().await;
+    async fn new(release: Release, rest: Client) -> Self {
         Self {
-            rest: Client::builder(api_url).api_key(key).build().unwrap(),
-            recorded: FOURTH.json("works.json"),
-            service_url,
-            requests,
-            signing_secrets: FOURTH.json("secrets.json")["integrations"].take(),
+            rest,
+            recorded: release.json("works.json"),
+            service: Service::start(release).await,
         }
     }
 
@@ -60,23 +51,9 @@ impl Works {
         }
     }
 
-    /// The next messages. They must come with the header and the signature of this integration.
-    async fn receive(&mut self, name: &str, count: usize) -> Vec<IntegrationMessage> {
-        let secret = self.signing_secrets[name]["signing_secret"].as_str();
-        let verifier = Verifier::new(secret.unwrap()).unwrap();
-        let mut messages = Vec::new();
-        while messages.len() < count {
-            let request = timeout(TIMEOUT, self.requests.recv()).await;
-            let (headers, body) = request.unwrap().unwrap();
-            assert_eq!(headers["authorization"], AUTHORIZATION);
-            messages.extend(verifier.messages(&headers, &body).unwrap());
-        }
-        messages
-    }
-
     /// These payloads come next from `backend`. What the release has offered before has the same ID, time and properties.
     async fn assert_backend_delivers(&mut self, payloads: &[&str]) {
-        let messages = self.receive("backend", payloads.len()).await;
+        let messages = self.service.receive("backend", payloads.len()).await;
         assert_eq!(payloads_of::<Vec<_>>(&messages), payloads);
         for (message, payload) in messages.iter().zip(payloads) {
             if let Some(offered) = self.recorded["offered"].get(payload) {
@@ -92,15 +69,24 @@ impl Works {
             .await;
     }
 
+    /// Through the API, another address would need the secrets again.
+    fn move_targets_to_service(&self, control: &ControlPlane) {
+        let former = &self.recorded["port"];
+        let port = self.service.url.rsplit(':').next().unwrap();
+        // A paused inbound bridge still connects, but not with HTTP.
+        let closed = free_port();
+        let new = format!("case name when 'from-old' then '{closed}' else '{port}' end");
+        let update = format!(
+            "update integrations set definition = replace(definition, '{former}', {new});
+            update templates set contents = replace(contents, ':{former}/', ':{port}/')"
+        );
+        control.database.sql(&update).unwrap();
+    }
+
     async fn resume(&self, name: &str) {
         let resume = self.rest.api().resume_integration(TENANT, name);
         resume.await.unwrap();
     }
-}
-
-fn has_members(now: &Value, recorded: &Value) -> bool {
-    let mut members = recorded.as_object().unwrap().iter();
-    members.all(|(name, member)| now[name] == *member)
 }
 
 fn payloads_of<'a, C: FromIterator<&'a str>>(messages: &'a [IntegrationMessage]) -> C {
@@ -108,13 +94,15 @@ fn payloads_of<'a, C: FromIterator<&'a str>>(messages: &'a [IntegrationMessage])
     payloads.map(Option::unwrap).collect()
 }
 
-/// A worker of today delivers all that has waited on the nodes of the release.
+/// A worker of today delivers all that has waited on the nodes of the release. Returns the service and the worker.
 pub(super) async fn assert_integrations_go_on(
+    release: Release,
     sandbox: &Sandbox,
     control: &ControlPlane,
     mqtt_port: u16,
-) {
-    let mut works = Works::new(&control.url, &control.key).await;
+) -> (Service, Child) {
+    let rest = Client::builder(&control.url).api_key(&control.key);
+    let mut works = Works::new(release, rest.build().unwrap()).await;
     for (name, recorded) in works.recorded["integrations"].as_object().unwrap() {
         // The time is left out, because this test has moved the clocks of the nodes.
         let mut status = recorded["status"].clone();
@@ -123,17 +111,7 @@ pub(super) async fn assert_integrations_go_on(
         works.assert_dead_letters_are_listed(name).await;
     }
 
-    // Through the API, another address would need the secrets again.
-    let (former, port) = (
-        &works.recorded["port"],
-        works.service_url.rsplit(':').next(),
-    );
-    // A paused inbound bridge still connects, but not with HTTP.
-    let (port, closed) = (port.unwrap(), free_port());
-    let port = format!("case name when 'from-old' then '{closed}' else '{port}' end");
-    let moved = format!("replace(definition, '{former}', {port})");
-    let update = format!("update integrations set definition = {moved}");
-    control.database.sql(&update).unwrap();
+    works.move_targets_to_service(control);
     let admin_port = free_port();
     let arguments = [
         "integrate".to_owned(),
@@ -143,23 +121,23 @@ pub(super) async fn assert_integrations_go_on(
         format!("--admin-listen=127.0.0.1:{admin_port}"),
         ALLOW_LOOPBACK.to_owned(),
     ];
-    let _worker = start_node(&arguments, &sandbox.path("worker.log"), admin_port).await;
+    let worker = start_node(&arguments, &sandbox.path("worker.log"), admin_port).await;
 
     let waiting = ["waits 1", "waits 2", "waits 3"];
     works.assert_backend_delivers(&waiting).await;
-    let mut device = v5::Client::connect(&FOURTH.login(mqtt_port, TENANT), "new").await;
+    let mut device = v5::Client::connect(&release.login(mqtt_port, TENANT), "new").await;
     device.publish("plant/new", "new").await;
     works.assert_backend_delivers(&["new"]).await;
     works.assert_dead_letters_are_resent().await;
 
-    // The release has paused it after too many refusals.
+    // It was paused after many refusals.
     works.resume("refusing").await;
-    let junk = works.receive("refusing", 2).await;
+    let junk = works.service.receive("refusing", 2).await;
     let expected = ["refused junk 100", "refused junk 101"];
     assert_eq!(payloads_of::<Vec<_>>(&junk), expected);
 
     works.resume("parallel").await;
-    let all = works.receive("parallel", 7).await;
+    let all = works.service.receive("parallel", 7).await;
     let others = ["delivered", "refused 1", "refused 2", "new"];
     let expected: BTreeSet<_> = others.into_iter().chain(waiting).collect();
     assert_eq!(payloads_of::<BTreeSet<_>>(&all), expected);
@@ -167,22 +145,22 @@ pub(super) async fn assert_integrations_go_on(
     let settled = json!({"delivered": 7, "backlog_messages": 0, "dead_letters": 0, "dropped": 0});
     works.until_status("backend", &settled).await;
     let metrics = get(&format!("127.0.0.1:{admin_port}"), "/metrics").1;
-    FOURTH.assert_metrics("worker metrics", &metrics);
+    release.assert_metrics("worker metrics", &metrics);
+    (works.service, worker)
 }
 
 /// A backup has no secrets of integrations, so `backend` is saved again.
-pub(super) async fn assert_restored_integration_goes_on(dev: &Dev) {
-    let [url, key] = ["api_url", "platform_api_key"].map(|name| dev.ready[name].as_str().unwrap());
-    let mut works = Works::new(url, key).await;
+pub(super) async fn assert_restored_integration_goes_on(release: Release, rest: Client) {
+    let mut works = Works::new(release, rest).await;
     let stored = json!({"backlog_messages": 2, "dead_letters": 2});
     works.until_status("backend", &stored).await;
     works.assert_dead_letters_are_listed("backend").await;
 
-    let http = json!({"url": works.service_url, "headers": {"authorization": AUTHORIZATION}});
+    let http = json!({"url": works.service.url, "headers": {"authorization": AUTHORIZATION}});
     let body = json!({"filters": ["plant/#"], "paused": false, "target": {"http": http}});
     let body = serde_json::from_value(body).unwrap();
     let saved = works.rest.api().put_integration(TENANT, "backend", &body);
-    works.signing_secrets["backend"] = json!(saved.await.unwrap().value);
+    works.service.signing_secrets["backend"] = json!(saved.await.unwrap().value);
     works.assert_backend_delivers(&["waits 1", "waits 2"]).await;
     works.assert_dead_letters_are_resent().await;
 }

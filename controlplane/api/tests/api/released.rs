@@ -74,7 +74,22 @@ async fn the_database_of_the_third_release_keeps_its_people_and_bills_too() {
 
 #[tokio::test]
 async fn the_database_of_the_fourth_release_keeps_its_second_factor_invoice_and_secrets_too() {
-    let (rig, secrets) = start_and_compare("d0131bd2").await;
+    start_and_check_secrets("d0131bd2").await;
+}
+
+/// The copies of the template's integration are among those whose secrets the workers get.
+#[tokio::test]
+async fn the_database_of_the_fifth_release_keeps_its_template_and_tax_note_too() {
+    let rig = start_and_check_secrets("d90abe7f").await;
+    let invoice = rig.get("/v1/platform/invoices/1").expect(200).await;
+    assert_eq!(invoice.field("/buyer/tax_note"), "Reverse charge");
+    let copy = rig.delete("/v1/tenants/north/token-issuers/apps");
+    copy.refused(409, "managed_by_template").await;
+}
+
+/// Like [`start_and_compare`], for a release with a second factor, a seller and integrations.
+async fn start_and_check_secrets(release: &str) -> Rig {
+    let (rig, secrets) = start_and_compare(release).await;
     // A credit has paid a part.
     assert_people_and_bills(&rig, &secrets, 4_900_000).await;
     assert_second_factor_verifies(&rig, &secrets["second factor"]).await;
@@ -84,6 +99,7 @@ async fn the_database_of_the_fourth_release_keeps_its_second_factor_invoice_and_
     rig.put("/v1/platform/seller", &seller).expect(200).await;
     let invoice = rig.get("/v1/platform/invoices/1").expect(200).await;
     assert_eq!(invoice.field("/seller/name"), "Fruit Cloud Ltd");
+    rig
 }
 
 async fn assert_second_factor_verifies(rig: &Rig, user: &Value) {

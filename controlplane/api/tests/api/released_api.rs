@@ -37,6 +37,11 @@ fn both_apis_have_what_the_fourth_release_had() {
     assert_keeps_both_documents("d0131bd2");
 }
 
+#[test]
+fn both_apis_have_what_the_fifth_release_had() {
+    assert_keeps_both_documents("d90abe7f");
+}
+
 fn assert_keeps_both_documents(release: &str) {
     for (now, file) in [
         (document_text().as_str(), "openapi"),

@@ -11,6 +11,7 @@ const FIRST: &str = include_str!("../../../../tests/released/9e0f034/command-lin
 const SECOND: &str = include_str!("../../../../tests/released/3d58365/command-line.txt");
 const THIRD: &str = include_str!("../../../../tests/released/911f9e46/command-line.txt");
 const FOURTH: &str = include_str!("../../../../tests/released/d0131bd2/command-line.txt");
+const FIFTH: &str = include_str!("../../../../tests/released/d90abe7f/command-line.txt");
 
 /// Stands between a command and an argument that it requires.
 const REQUIRES: &str = " needs ";
@@ -36,6 +37,11 @@ fn the_command_line_accepts_everything_that_the_third_release_accepted() {
 #[test]
 fn the_command_line_accepts_everything_that_the_fourth_release_accepted() {
     assert_accepts(FOURTH);
+}
+
+#[test]
+fn the_command_line_accepts_everything_that_the_fifth_release_accepted() {
+    assert_accepts(FIFTH);
 }
 
 fn assert_accepts(released: &str) {
