@@ -35,7 +35,7 @@ const ROUND_MAX: Duration = Duration::from_mins(5);
 /// The disk of a node, in memory. In a long run, each replica keeps 64 MiB of its log.
 const DISK_SIZE: &str = "size=1g";
 /// With this option, the current program stores and sends only what the last release does.
-const AT_RELEASED_LEVEL: &str = "--cluster-level-max=5";
+const AT_RELEASED_LEVEL: &str = "--cluster-level-max=6";
 
 /// Options of the scenario.
 #[derive(Debug, Clone, Args)]
@@ -49,7 +49,7 @@ pub(crate) struct ClusterOptions {
     /// Seed for the actions of the clients and the times of the faults
     #[arg(long, default_value_t = 1)]
     seed: u64,
-    /// The program `tessera` of the version from which `upgrade` begins. Default: the current one, held at level 5
+    /// The program `tessera` of the version from which `upgrade` begins. Default: the current one, held at level 6
     #[arg(long, value_name = "PATH")]
     old_binary: Option<PathBuf>,
     /// One of the tenants whose clients are checked is spread over all nodes, except during the upgrade

@@ -32,7 +32,7 @@ pub(crate) const HTTP_PORT: u16 = 8083;
 pub(crate) const ADMIN_PORT: u16 = 7881;
 /// Where a node listens for the others.
 pub(crate) const CLUSTER_PORT: u16 = 7882;
-/// Node N is in the zone N modulo this, unless its version knows no zones.
+/// Node N is in the zone N modulo this.
 pub(crate) const ZONES: usize = 3;
 const SETTLE_MAX: Duration = Duration::from_secs(180);
 const LOOK_EVERY: Duration = Duration::from_millis(200);
@@ -220,10 +220,8 @@ impl Machines {
                 "--cluster-advertise={}",
                 address(node, self.advertised_port)
             ),
+            format!("--zone=zone-{}", node % ZONES),
         ];
-        if self.version.program == Version::current()?.program {
-            arguments.push(format!("--zone=zone-{}", node % ZONES));
-        }
         arguments.extend(options);
         let arguments: Vec<_> = arguments
             .iter()

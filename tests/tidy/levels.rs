@@ -8,7 +8,9 @@ const SOURCE: &str = include_str!("../../libs/tenancy/src/cluster_level.rs");
 const STORED_FORMS: &str = include_str!("../../libs/tenancy/src/stored_form.rs");
 
 /// The constants of each released level, from level 1 on.
-const RELEASED: [&str; 5] = ["FIRST", "", "", "", "FLOOR"];
+const RELEASED: [&str; 6] = ["FIRST", "", "", "", "FLOOR", LEVEL_6];
+const LEVEL_6: &str = "QUEUED_QOS_0 INTEGRATION_EVENTS PEER_SNAPSHOTS WILLS_IN_BACKUPS RESTORED_SUBSCRIPTIONS CAPS \
+     WHOLE_QUEUES POLICY_VARIABLES TEMPLATES SHORT_LEASES KEPT_MARKS";
 
 /// The stored forms of the levels 2 to 5.
 const RELEASED_FORMS: &str = "Slices 2 Restores 3 LargeMessages Fences Wills Qos2 EventLog DropQueued AcknowledgeAll \
@@ -24,7 +26,8 @@ fn released_levels_have_exactly_the_features_of_their_release() {
             .split_once(": Self = ")
     });
     let mut levels = BTreeMap::<u16, Vec<&str>>::new();
-    for (name, value) in constants {
+    // `LATEST` is no feature, and moves on with the next one.
+    for (name, value) in constants.filter(|(name, _)| *name != "LATEST") {
         let number = value.trim_start_matches("Self(").trim_end_matches(");");
         let level = number.parse().expect("a level is given by its number");
         levels.entry(level).or_default().push(name);

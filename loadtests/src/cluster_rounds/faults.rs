@@ -33,13 +33,16 @@ const WAIT_MAX: Duration = Duration::from_secs(3);
 const SLOW_SYNC: Duration = Duration::from_millis(1_500);
 /// How often a round looks whether a node has begun its repair.
 const LOOK_EVERY: Duration = Duration::from_millis(100);
+/// Where a node keeps its damaged data, in its data folder.
+const SET_ASIDE: &str = "set-aside";
 
 /// What happens in a round.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, clap::ValueEnum)]
 #[serde(rename_all = "kebab-case")]
 pub(super) enum Fault {
     /// The cluster grows to five nodes, and the control plane is upgraded. Each node is restarted as the new version, as the
-    /// old one, and as the new one again. Then the level is raised, and two nodes leave
+    /// old one, and as the new one again, and must keep its data. Then the level is raised if there is a higher one, and two
+    /// nodes leave
     Upgrade,
     /// One node after the other is restarted, as soon as `tessera cluster wait` ends. No publisher may wait more than 3 s
     RollingUpdate,
@@ -180,12 +183,25 @@ impl Round<'_> {
         for version in [new.clone(), old, new] {
             self.machines.version = version;
             self.restart_all(NODES_GROWN).await?;
+            self.check_all_kept_their_data()?;
         }
         let level = ClusterLevel::LATEST.0.to_string();
         let raise = ["raise-level", level.as_str(), "--yes"];
         self.machines.cluster_command(self.node, &raise).await?;
         self.machines.settled().await?;
         self.let_leave(NODES..NODES_GROWN).await
+    }
+
+    /// A node that takes the files of another version for damaged repairs itself from its peers, which no client notices.
+    fn check_all_kept_their_data(&self) -> anyhow::Result<()> {
+        for node in 0..NODES_GROWN {
+            ensure!(
+                !self.machines.data_folder(node).join(SET_ASIDE).exists(),
+                "node {node} has set its data aside as {}",
+                self.machines.version.program.display()
+            );
+        }
+        Ok(())
     }
 
     async fn restart_all(&mut self, nodes: usize) -> anyhow::Result<()> {
@@ -326,7 +342,7 @@ impl Round<'_> {
 
     /// Starts the process once, without a join token, and only watches from then on.
     async fn start_and_await_repair(&mut self, former: &str) -> anyhow::Result<()> {
-        let set_aside = self.machines.data_folder(self.node).join("set-aside");
+        let set_aside = self.machines.data_folder(self.node).join(SET_ASIDE);
         self.machines.start(self.node).await?;
         while !set_aside.exists() {
             self.machines.check_running()?;

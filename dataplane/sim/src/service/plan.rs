@@ -13,7 +13,12 @@ use crate::rng::Rng;
 use crate::service::topology::{Size, Topology};
 
 /// The level of the last release, and those at which `--cluster-level-max` can hold the data of older ones.
-const RELEASED_LEVELS: [ClusterLevel; 3] = [ClusterLevel(3), ClusterLevel(4), ClusterLevel(5)];
+const RELEASED_LEVELS: [ClusterLevel; 4] = [
+    ClusterLevel(3),
+    ClusterLevel(4),
+    ClusterLevel(5),
+    ClusterLevel(6),
+];
 /// The longest cut that ends. It outlasts every lease, and the time for which a caller waits for a store.
 pub(crate) const CUT_MS_MAX: u64 = 12_000;
 /// In a healthy cluster, a request may take as long as so many commits. It needs several, and waits for those of the
