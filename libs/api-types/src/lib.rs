@@ -60,7 +60,7 @@
 
 #[cfg(not(feature = "openapi"))]
 extern crate tessera_no_schema as utoipa;
-// Cargo cannot make a dependency depend on the absence of a feature, and warns of unused ones.
+// With this feature the stand-in is not needed. Cargo cannot leave it out then, and would warn that it is unused.
 #[cfg(feature = "openapi")]
 use tessera_no_schema as _;
 
