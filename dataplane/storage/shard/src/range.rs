@@ -300,10 +300,9 @@ fn cut(i: usize, count: usize) -> Option<Vec<u8>> {
 }
 
 /// `form u8 | epoch u64 | stripe u8 | start | has_end u8 | end? | member u64…`, where `start` and
-/// `end` are preceded by their length. The first form has no members.
+/// `end` are preceded by their length.
 impl RangeRecord {
     const FORM: u8 = 2;
-    const FORM_WITHOUT_MEMBERS: u8 = 1;
 
     pub(crate) fn encode(&self) -> Vec<u8> {
         let mut out = vec![Self::FORM];
@@ -322,10 +321,7 @@ impl RangeRecord {
 
     pub(crate) fn decode(shard: ShardId, bytes: &[u8]) -> Option<Self> {
         let mut reader = Reader::new(bytes);
-        let form = reader.u8()?;
-        if form != Self::FORM && form != Self::FORM_WITHOUT_MEMBERS {
-            return None;
-        }
+        reader.u8().filter(|form| *form == Self::FORM)?;
         let (epoch, stripe) = (reader.u64()?, reader.u8()?);
         let start = reader.part()?.to_vec();
         let end = match reader.u8()? {
@@ -334,7 +330,7 @@ impl RangeRecord {
             2.. => return None,
         };
         let mut initial_members = Vec::new();
-        while form == Self::FORM && !reader.is_empty() {
+        while !reader.is_empty() {
             initial_members.push(NodeId(reader.u64()?));
         }
         reader.is_empty().then_some(Self {

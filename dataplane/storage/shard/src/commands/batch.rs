@@ -15,12 +15,8 @@ use tessera_tenancy::{Incarnation, NodeId, TenantId};
 use crate::bytes_io::Reader;
 use crate::machine::Scope;
 
-/// The current form. Newer forms are refused.
+/// The form of every release. Other forms are refused.
 const FORM: u8 = 3;
-/// An older form without a generation, which is then 0.
-const FORM_WITHOUT_GENERATION: u8 = 2;
-/// An older form without a generation and without an epoch, which is then 1.
-const FORM_WITHOUT_EPOCH: u8 = 1;
 const SCOPE_GROUP: u8 = 0;
 const SCOPE_TENANT: u8 = 1;
 const HEADER_LEN: usize = 1 + 6 * 8 + 4;
@@ -126,20 +122,13 @@ impl EncodedBatch {
     /// Decodes the header. The commands are decoded one by one.
     pub(crate) fn decode(&self) -> Option<(BatchHeader, Commands<'_>)> {
         let mut reader = Reader::new(&self.0);
-        let form = reader.u8()?;
-        let (has_generation, has_epoch) = match form {
-            FORM => (true, true),
-            FORM_WITHOUT_GENERATION => (false, true),
-            FORM_WITHOUT_EPOCH => (false, false),
-            0 | 4.. => return None,
-        };
+        reader.u8().filter(|form| *form == FORM)?;
         let proposer = ProposerId {
             node: NodeId(reader.u64()?),
             incarnation: Incarnation(reader.u64()?),
-            generation: if has_generation { reader.u64()? } else { 0 },
+            generation: reader.u64()?,
         };
-        let (number, time_ms) = (reader.u64()?, reader.u64()?);
-        let epoch = if has_epoch { reader.u64()? } else { 1 };
+        let (number, time_ms, epoch) = (reader.u64()?, reader.u64()?, reader.u64()?);
         let left = reader.u32()?;
         let header = BatchHeader {
             proposer,
@@ -282,39 +271,6 @@ mod tests {
         ]
         .concat();
         assert_eq!(tessera_tenancy::encode_hex(batch.as_bytes()), golden);
-    }
-
-    /// Checks that a batch in an older form can be read.
-    fn check_older(golden: &[&str], expected: BatchHeader) {
-        let golden = golden.concat();
-        let digits = |at: usize| u8::from_str_radix(&golden[at..at + 2], 16).unwrap();
-        let bytes: Vec<_> = (0..golden.len()).step_by(2).map(digits).collect();
-        let batch = EncodedBatch(bytes.into());
-        let (read, mut commands) = batch.decode().unwrap();
-        assert_eq!(read, expected);
-        assert_eq!(commands.next().unwrap().unwrap(), (Scope::Group, &b"g"[..]));
-        assert!(commands.next().is_none());
-    }
-
-    #[test]
-    fn the_older_forms_can_be_read() {
-        let proposer = ProposerId {
-            generation: 0,
-            ..header().proposer
-        };
-        let expected = BatchHeader {
-            proposer,
-            ..header()
-        };
-        let numbers = ["0100000000000000", "0200000000000000", "0300000000000000"];
-        let numbers = [&numbers[..], &["0400000000000000"]].concat().concat();
-        let command = "01000000000100000067";
-        check_older(&["02", &numbers, "0500000000000000", command], expected);
-        let first = BatchHeader {
-            epoch: 1,
-            ..expected
-        };
-        check_older(&["01", &numbers, command], first);
     }
 
     #[test]

@@ -18,10 +18,6 @@ pub(crate) const ANSWERS_KEPT: u64 = 8;
 /// If the answers to a batch are larger than this, they are not kept.
 pub(crate) const ANSWERS_BYTES_MAX: usize = 64 * 1024;
 
-/// Codes of rows without a generation, which is then 0. These rows are only read.
-const OLD_FORGOTTEN: u8 = 0;
-const OLD_ANSWERS: u8 = 1;
-const OLD_MOVED: u8 = 2;
 const FORGOTTEN: u8 = 3;
 const ANSWERS: u8 = 4;
 const MOVED: u8 = 5;
@@ -166,16 +162,12 @@ impl Proposers {
         let incarnation = Incarnation(value.u64()?);
         let number = value.u64()?;
         let code = value.u8()?;
-        let generation = match code {
-            OLD_FORGOTTEN | OLD_ANSWERS | OLD_MOVED => 0,
-            FORGOTTEN | ANSWERS | MOVED => value.u64()?,
-            6.. => return None,
-        };
+        let generation = value.u64()?;
         let outcome = match code {
-            OLD_FORGOTTEN | FORGOTTEN => PastOutcome::Forgotten,
-            OLD_ANSWERS | ANSWERS => PastOutcome::Answers(read_answers(value)?),
-            OLD_MOVED | MOVED => PastOutcome::Moved,
-            6.. => return None,
+            FORGOTTEN => PastOutcome::Forgotten,
+            ANSWERS => PastOutcome::Answers(read_answers(value)?),
+            MOVED => PastOutcome::Moved,
+            0..FORGOTTEN | 6.. => return None,
         };
         let proposer = ProposerId {
             node,
@@ -361,21 +353,19 @@ mod tests {
     }
 
     #[test]
-    fn the_stored_form_is_this_and_the_older_one_can_be_read() {
+    fn the_stored_form_is_this() {
         let mut proposers = Proposers::default();
         let row = proposers.record(&made(7, 1, 2, 3), &answer("a"));
         let golden = ["0200000000000000", "0300000000000000", "04"].concat();
         let golden = golden + "0700000000000000" + "010000000100000061";
         assert_eq!(tessera_tenancy::encode_hex(&row.value), golden);
-        let mut older = row.value;
-        older[16] = OLD_ANSWERS;
-        older.drain(17..25);
+        let mut value = row.value;
         let mut read = Proposers::default();
-        read.load(&row.key, &older).unwrap();
+        read.load(&row.key, &value).unwrap();
         let known = BatchCheck::Repeat(PastOutcome::Answers(answer("a")));
-        assert_eq!(read.check(&batch(1, 2, 3)), known);
-        older[16] = MOVED + 1;
-        assert!(read.load(&row.key, &older).is_none());
+        assert_eq!(read.check(&made(7, 1, 2, 3)), known);
+        value[16] = MOVED + 1;
+        assert!(read.load(&row.key, &value).is_none());
     }
 
     #[test]

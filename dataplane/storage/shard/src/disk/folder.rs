@@ -17,9 +17,7 @@ const LOCK_FILE: &str = "lock";
 const FORMAT_FILE: &str = "format";
 const FORMAT_WORDS: &str = "tessera shard storage";
 
-/// The storage formats of this version. Newer formats are refused. A folder with an older format
-/// gets the first of these, but its entries are not rewritten. So all older forms of entries must stay
-/// readable.
+/// The storage formats of all releases. Other formats are refused.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Format {
     /// The archive has the whole log.
@@ -102,8 +100,6 @@ fn check_format(folder: &Path) -> Result<(), OpenError> {
             found,
             supported: NEWEST,
         }),
-        // From now on the folder may contain entries that the older version cannot read.
-        Some(found) if found < OLDEST => write(),
         Some(NEWEST) => {
             let journal = folder.join(JOURNAL_FILE);
             match journal.try_exists() {
@@ -112,8 +108,8 @@ fn check_format(folder: &Path) -> Result<(), OpenError> {
                 Err(source) => Err(OpenError::io(journal, source)),
             }
         }
-        Some(_) => Ok(()),
-        None => Err(OpenError::damaged(path, "it names no storage format")),
+        Some(OLDEST) => Ok(()),
+        Some(_) | None => Err(OpenError::damaged(path, "it names no storage format")),
     }
 }
 
@@ -219,16 +215,6 @@ mod tests {
     }
 
     #[test]
-    fn a_folder_with_an_older_format_is_opened_and_gets_the_new_format() {
-        let temp = tempfile::tempdir().unwrap();
-        let format = temp.path().join(FORMAT_FILE);
-        fs::write(&format, format!("{FORMAT_WORDS} 1\n")).unwrap();
-        drop(Folder::open(temp.path()).unwrap());
-        let now = fs::read_to_string(&format).unwrap();
-        assert_eq!(now, format!("{FORMAT_WORDS} 4\n"));
-    }
-
-    #[test]
     fn a_folder_that_has_lost_its_journal_is_refused() {
         let temp = tempfile::tempdir().unwrap();
         write_format(temp.path(), Format::WithJournal).unwrap();
@@ -255,11 +241,13 @@ mod tests {
             error.to_string().contains("use the newer version"),
             "{error}"
         );
-        fs::write(&format, "something else\n").unwrap();
-        assert!(matches!(
-            Folder::open(temp.path()),
-            Err(OpenError::Damaged { .. })
-        ));
+        for unknown in ["something else".to_owned(), format!("{FORMAT_WORDS} 3")] {
+            fs::write(&format, unknown).unwrap();
+            assert!(matches!(
+                Folder::open(temp.path()),
+                Err(OpenError::Damaged { .. })
+            ));
+        }
     }
 
     #[test]
