@@ -17,6 +17,7 @@ use clap::{Args, ValueEnum as _};
 use serde::Serialize;
 use tessera_sim::contract::Health;
 use tessera_sim::devices::Rng;
+use tessera_tenancy::ClusterLevel;
 use tokio::time::{Instant, sleep, timeout};
 
 use self::faults::{Fault, NODES, NODES_MAX, Round};
@@ -34,8 +35,6 @@ const HISTORY_ROUNDS_MAX: usize = 100;
 const ROUND_MAX: Duration = Duration::from_mins(5);
 /// The disk of a node, in memory. In a long run, each replica keeps 64 MiB of its log.
 const DISK_SIZE: &str = "size=1g";
-/// With this option, the current program stores and sends only what the last release does.
-const AT_RELEASED_LEVEL: &str = "--cluster-level-max=6";
 
 /// Options of the scenario.
 #[derive(Debug, Clone, Args)]
@@ -49,7 +48,7 @@ pub(crate) struct ClusterOptions {
     /// Seed for the actions of the clients and the times of the faults
     #[arg(long, default_value_t = 1)]
     seed: u64,
-    /// The program `tessera` of the version from which `upgrade` begins. Default: the current one, held at level 6
+    /// The program `tessera` of the version from which `upgrade` begins. Default: the current one, held at the level of the last release
     #[arg(long, value_name = "PATH")]
     old_binary: Option<PathBuf>,
     /// One of the tenants whose clients are checked is spread over all nodes, except during the upgrade
@@ -306,7 +305,7 @@ impl ClusterOptions {
                 options: Vec::new(),
             }),
             (true, None) => Ok(Version {
-                options: vec![AT_RELEASED_LEVEL.to_owned()],
+                options: vec![format!("--cluster-level-max={}", ClusterLevel::FLOOR.0)],
                 ..Version::current()?
             }),
             (false, Some(_)) => bail!("--old-binary needs the fault `upgrade`"),

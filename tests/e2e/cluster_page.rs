@@ -17,6 +17,7 @@ use rumqttc::QoS;
 use rustix::process::Signal;
 use serde_json::Value;
 use tessera_api_types::{Cluster, ClusterMember};
+use tessera_tenancy::ClusterLevel;
 use tessera_test_postgres::Database;
 use tokio::net::TcpStream;
 use tokio::process::{Child, Command};
@@ -236,16 +237,16 @@ impl Operator {
     }
 
     async fn upgrade(&mut self) {
-        let refused = self.run(0, "raise-level", &["2"]).await.unwrap_err();
-        assert!(refused.contains("level 1 at most"), "{refused}");
-        let old = std::mem::take(&mut self.settings);
-        self.stop(1, Signal::TERM).await;
-        self.start(1, "--init-cluster").await;
-        assert_eq!(self.cluster().await.level, 5, "it has raised itself");
-        self.run(0, "raise-level", &["6"]).await.unwrap();
+        let [latest, unknown] = [0, 1].map(|more| (ClusterLevel::LATEST.0 + more).to_string());
+        let refused = self.run(0, "raise-level", &[&unknown]).await.unwrap_err();
+        assert!(
+            refused.contains(&format!("level {latest} at most")),
+            "{refused}"
+        );
+        self.run(0, "raise-level", &[&latest]).await.unwrap();
         self.run(1, "cluster token", &[]).await.unwrap();
-        self.settings = old;
-        self.assert_cannot_join(8, "the cluster has level 6").await;
+        self.settings = "cluster-level-max = 5";
+        self.assert_cannot_join(8, "writes no level below").await;
         self.settings = "";
     }
 
@@ -382,7 +383,6 @@ async fn every_command_of_the_page_works_and_no_message_is_lost() {
     let mut operator = Operator::new(&database).await;
     // A node that was told to leave must still be there when it is told to stay.
     operator.has_short_delays = false;
-    operator.settings = "cluster-level-max = 1";
     operator.start(1, "--init-cluster").await;
     operator
         .keeper()

@@ -1,76 +1,65 @@
-//! Released cluster levels are frozen. A further feature at one of them would send released nodes what they cannot read.
-
-use std::collections::BTreeMap;
+//! A version runs only beside the release before it, so the code asks for no level that this release already has.
 
 use crate::repository::{assert_none, files, read};
 
 const SOURCE: &str = include_str!("../../libs/tenancy/src/cluster_level.rs");
-const STORED_FORMS: &str = include_str!("../../libs/tenancy/src/stored_form.rs");
 
-/// The constants of each released level, from level 1 on.
-const RELEASED: [&str; 6] = ["FIRST", "", "", "", "FLOOR", LEVEL_6];
-const LEVEL_6: &str = "QUEUED_QOS_0 INTEGRATION_EVENTS PEER_SNAPSHOTS WILLS_IN_BACKUPS RESTORED_SUBSCRIPTIONS CAPS \
-     WHOLE_QUEUES POLICY_VARIABLES TEMPLATES SHORT_LEASES KEPT_MARKS";
-
-/// The stored forms of the levels 2 to 5.
-const RELEASED_FORMS: &str = "Slices 2 Restores 3 LargeMessages Fences Wills Qos2 EventLog DropQueued AcknowledgeAll \
-     CountedPublishers Placement EphemeralNodes DedicatedNodes SpreadTenants Logins TwoSecrets 4 \
-     PausedExpiry HttpSessions PurgedRetained GrowingIncarnation ComparedReplicas Integrations Conversion \
-     WebhookOptions ReservedObjects UnboundedTenants CustomDomains 5";
+/// The commit of the last release, and the highest level that it knows.
+const LAST_RELEASE: (&str, u16) = ("d90abe7f", 6);
 
 #[test]
-fn released_levels_have_exactly_the_features_of_their_release() {
-    let constants = SOURCE.lines().filter_map(|line| {
-        line.trim()
-            .strip_prefix("pub const ")?
-            .split_once(": Self = ")
-    });
-    let mut levels = BTreeMap::<u16, Vec<&str>>::new();
-    // `LATEST` is no feature, and moves on with the next one.
-    for (name, value) in constants.filter(|(name, _)| *name != "LATEST") {
-        let number = value.trim_start_matches("Self(").trim_end_matches(");");
-        let level = number.parse().expect("a level is given by its number");
-        levels.entry(level).or_default().push(name);
-    }
-    for (level, released) in (1..).zip(RELEASED) {
-        assert_eq!(
-            levels.remove(&level).unwrap_or_default().join(" "),
-            released,
-            "a new format needs a new level"
-        );
-    }
+fn no_gate_is_older_than_one_release() {
+    let (commit, released) = LAST_RELEASE;
+    let changelog = read("CHANGELOG.md");
+    let newest = changelog.lines().find(|line| line.starts_with("Commit `"));
+    assert!(newest.unwrap().contains(commit), "update LAST_RELEASE");
+    assert_none(&outdated_constants(SOURCE, released));
 }
 
 #[test]
-fn stored_forms_keep_the_levels_of_their_release() {
-    let (_, arms) = STORED_FORMS.split_once("match self {").unwrap();
-    let words = arms.split(|c: char| !c.is_alphanumeric());
-    let words = Vec::from_iter(words.filter(|word| !["", "Self"].contains(word)));
-    assert_eq!(words.join(" "), RELEASED_FORMS);
+fn a_release_outdates_the_floor_and_the_gates_of_its_level() {
+    let source = "pub const FLOOR: Self = Self(6);\npub const A: Self = Self(7);\npub const LATEST: Self = Self(7);";
+    assert_none(&outdated_constants(source, 6));
+    assert_eq!(outdated_constants(source, 7).len(), 2);
 }
 
 #[test]
-fn stores_and_front_end_ask_for_older_forms_in_one_module_of_each_crate() {
+fn the_product_asks_for_a_level_only_by_the_name_of_a_format() {
     let mut faults = Vec::new();
-    for path in files(".rs").filter(|path| knows_only_current_forms(path)) {
+    for path in files(".rs").filter(|path| path.contains("/src/") && !path.contains("tests")) {
         let text = read(path);
         let code = text.split("#[cfg(test)]\nmod tests {").next().unwrap();
         for (number, line) in (1..).zip(code.lines()) {
-            let line = line.split("//").next().unwrap();
-            if line.contains(".may_store(") || line.contains("StoredForm::") {
-                faults.push(format!("{path}:{number}: move this to `held_level.rs`"));
+            let mut rests = line.split("ClusterLevel(").skip(1);
+            if rests.any(|rest| rest.starts_with(|first: char| first.is_ascii_digit()))
+                || line.contains("allows(ClusterLevel::FLOOR")
+            {
+                faults.push(format!("{path}:{number}: use the constant of a new format"));
             }
         }
     }
     assert_none(&faults);
 }
 
-fn knows_only_current_forms(path: &str) -> bool {
-    let Some((folder, file)) = path.split_once("/src/") else {
-        return false;
-    };
-    let mut modules = file.trim_end_matches(".rs").split('/');
-    (folder.starts_with("dataplane/storage/") || folder == "dataplane/frontend")
-        && file != "held_level.rs"
-        && !modules.any(|name| name == "tests")
+fn outdated_constants(source: &str, released: u16) -> Vec<String> {
+    let constants = source.lines().filter_map(|line| {
+        let (name, value) = line
+            .trim()
+            .strip_prefix("pub const ")?
+            .split_once(": Self = ")?;
+        let number = value.trim_start_matches("Self(").trim_end_matches(");");
+        Some((
+            name,
+            number
+                .parse::<u16>()
+                .expect("a level is given by its number"),
+        ))
+    });
+    let faults = constants.filter_map(|(name, level)| match name {
+        "LATEST" => None,
+        "FLOOR" => (level != released).then(|| format!("FLOOR must be {released}")),
+        _ => (level <= released)
+            .then(|| format!("delete {name} and its gate: level {level} is released")),
+    });
+    faults.collect()
 }

@@ -126,7 +126,7 @@ impl Link {
             tls: ArcSwap::from_pointee(tls),
             services: Arc::default(),
             relay: Relay::new(options.node, DirectCalls(Weak::clone(shared))),
-            level: KnownLevel::new(ClusterLevel::FIRST),
+            level: KnownLevel::new(ClusterLevel::FLOOR),
             source: OnceLock::new(),
             addresses: RwLock::default(),
             callers: Callers::default(),
@@ -157,7 +157,7 @@ impl Link {
         Ok(Self(shared))
     }
 
-    /// The level of the cluster. It begins as the first one, and the owner of the link raises it.
+    /// The level of the cluster. It begins at the floor, and the owner of the link raises it.
     pub fn level(&self) -> &KnownLevel {
         &self.0.level
     }

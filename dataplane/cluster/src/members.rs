@@ -22,6 +22,7 @@ use std::time::Duration;
 
 use bytes::Bytes;
 use futures_util::FutureExt as _;
+use futures_util::future::join_all;
 use parking_lot::Mutex;
 use rand::rngs::StdRng;
 use rand::seq::IteratorRandom as _;
@@ -151,7 +152,7 @@ impl Membership {
     }
 
     /// Makes every earlier copy of this node's disk outdated, as soon as the others have heard of it. Call it now and then while
-    /// the node writes. All members must know [`StoredForm::GrowingIncarnation`](tessera_tenancy::StoredForm::GrowingIncarnation).
+    /// the node writes.
     pub fn advance_life(&self) {
         self.0.state.lock().must_advance = true;
         self.0.unstored.notify_one();
@@ -164,6 +165,25 @@ impl Membership {
         let changed = state.list.change(node, change);
         drop(state);
         changed.map(|member| self.spread(node, member)).is_some()
+    }
+
+    /// Compares the list with those of all other members at once. Returns the members that have answered, as they are now.
+    pub async fn compare_with_all(&self) -> Vec<MemberStatus> {
+        let (own, members) = (self.0.link.node(), Arc::clone(&self.0.members.borrow()));
+        let versions = list::encode(&self.0.state.lock().list.versions());
+        let others = members
+            .iter()
+            .filter(|status| status.node != own && status.member.standing != Standing::Removed);
+        let comparing = others.map(async |status| {
+            let news = self.0.request(status.node, COMPARE, &versions).await?;
+            self.0
+                .merge(list::decode_members(&news).unwrap_or_default());
+            Some(status.node)
+        });
+        let answered = join_all(Vec::from_iter(comparing)).await;
+        let mut members = self.0.members.borrow().to_vec();
+        members.retain(|status| answered.contains(&Some(status.node)));
+        members
     }
 
     /// While a member cannot be reached, asks whoever answers at these addresses (`HOST:PORT`) for its list of members.

@@ -11,7 +11,9 @@ pub(crate) mod remove_integrations;
 pub(crate) mod remove_purged;
 pub(crate) mod resume;
 pub(crate) mod store_drops;
+mod tenant_facts;
 
+use std::sync::Weak;
 use std::time::Duration;
 
 use tessera_dist::Dist;
@@ -22,6 +24,7 @@ use tessera_tenancy::is_http_client;
 use tokio_util::sync::CancellationToken;
 use tracing::warn;
 
+use crate::active_limits::ActiveLimits;
 use crate::background::ended::session_ended;
 use crate::clock::Environment;
 
@@ -37,6 +40,8 @@ pub struct Background {
     pub(crate) inbox: Inbox,
     /// Retained messages that expire.
     pub(crate) retain: Retain,
+    /// Weak, because this may outlive the front end, and must not keep the configuration's file open.
+    pub(crate) limits: Weak<ActiveLimits>,
     /// Tenants are told whose sessions have expired.
     pub(crate) events: Events,
     pub(crate) environment: Environment,
@@ -71,7 +76,12 @@ impl Background {
 
     /// Runs one step. `true`: there is more to do.
     async fn expire_sessions(&self) -> bool {
-        match self.inbox.upkeep().expire(self.environment.now_ms()).await {
+        match self
+            .inbox
+            .upkeep()
+            .expire(self.environment.now_ms(), self)
+            .await
+        {
             Ok(expired) => {
                 let devices = expired.clients.iter();
                 for (tenant, client) in devices.filter(|(_, id)| !is_http_client(id.as_bytes())) {

@@ -21,7 +21,7 @@ use bytes::Bytes;
 use tessera_dist::{NodeSession, Renewal};
 use tessera_inbox::Registration;
 use tessera_shard::ShardId;
-use tessera_tenancy::{NodeId, ObjectId, TenantId};
+use tessera_tenancy::{NodeId, TenantId};
 
 use self::receive::deliver_batch;
 use crate::peers::{BatchKind, Request, Response, client_id};
@@ -93,13 +93,7 @@ async fn respond(state: &Arc<FrontendState>, request: Request) -> Response {
                 Some(false) | None => Response::Done,
             }
         }
-        Request::UnstoredDrops {
-            tenant,
-            integration,
-        } => {
-            let drops = &state.counts.integration_drops;
-            Response::UnstoredDrops(drops.of(tenant.into(), ObjectId::from_bytes(integration)))
-        }
+        Request::Reserved => Response::Unavailable,
         Request::Deliver(batch) => deliver_batch(state, batch, BatchKind::Plain).await,
         Request::DeliverOneWay(batch) => deliver_batch(state, batch, BatchKind::OneWay).await,
         Request::DeliverAndConfirm(batch) => {

@@ -13,7 +13,6 @@ use tessera_limits::TenantLimits;
 use tessera_shard::ReadError;
 use tessera_tenancy::{EventLog, LimitCode, TenantId};
 
-use crate::held_level;
 use crate::state::FrontendState;
 
 /// Why a tenant's event log cannot be read or changed.
@@ -22,9 +21,6 @@ pub enum LogError {
     /// The tenant's setting `event_log` is off.
     #[error("the event log is off")]
     Off,
-    /// The cluster's level is too low.
-    #[error("the event log needs level 4 of the cluster")]
-    NeedsUpgrade,
     /// This node does not know the tenant, or has no replica of its sessions.
     #[error("this node does not have the tenant")]
     NotHere,
@@ -52,7 +48,7 @@ impl From<SessionError> for LogError {
 }
 
 /// What the tenant's log may keep. `None`: its setting is off.
-pub(crate) fn configured_bounds(limits: &TenantLimits) -> Option<LogBounds> {
+pub(crate) fn log_bounds(limits: &TenantLimits) -> Option<LogBounds> {
     limits.read(|values, settings| {
         (settings.event_log == EventLog::On).then(|| LogBounds {
             events: values.at_most(LimitCode::EventsKept),
@@ -62,23 +58,17 @@ pub(crate) fn configured_bounds(limits: &TenantLimits) -> Option<LogBounds> {
 }
 
 impl FrontendState {
-    /// The bounds of the tenant's log, if this node adds to it.
-    pub(crate) fn log_bounds(&self, limits: &TenantLimits) -> Option<LogBounds> {
-        configured_bounds(limits).filter(|_| held_level::has_event_log(&self.level))
-    }
-
-    /// The same with the reason if it does not.
+    /// The bounds of the tenant's log, or why this node does not add to it.
     pub(crate) fn require_log(&self, tenant: TenantId) -> Result<LogBounds, LogError> {
         let limits = self.limits.peek(tenant).filter(|_| self.inbox.has(tenant));
         let limits = limits.ok_or(LogError::NotHere)?;
-        configured_bounds(&limits).ok_or(LogError::Off)?;
-        self.log_bounds(&limits).ok_or(LogError::NeedsUpgrade)
+        log_bounds(&limits).ok_or(LogError::Off)
     }
 
     /// Adds an event that is about no client to the tenant's log. Without a log it goes to the collectors.
     pub(crate) async fn note_event(&self, tenant: TenantId, event: Event) -> Result<(), LogError> {
         let limits = self.limits.peek(tenant).ok_or(LogError::NotHere)?;
-        let Some(bounds) = self.log_bounds(&limits) else {
+        let Some(bounds) = log_bounds(&limits) else {
             self.events
                 .report(tenant, self.environment.date_ms(), event);
             return Ok(());
@@ -93,7 +83,7 @@ impl FrontendState {
 
     /// The tenant's setting `event_log` was switched off.
     pub(crate) fn close_log(&self, tenant: TenantId) {
-        if held_level::has_event_log(&self.level) && self.inbox.leads_tenant(tenant) {
+        if self.inbox.leads_tenant(tenant) {
             // Submitted here, so that it comes before the connections of a log that is switched on again. If it is lost,
             // the log is closed when nobody has used it for a while.
             drop(self.inbox.event_log().close(tenant));
@@ -103,6 +93,6 @@ impl FrontendState {
     /// Whether the tenant's setting `event_log` is on.
     pub(crate) fn is_log_configured(&self, tenant: TenantId) -> bool {
         let limits = self.limits.peek(tenant);
-        limits.is_some_and(|limits| configured_bounds(&limits).is_some())
+        limits.is_some_and(|limits| log_bounds(&limits).is_some())
     }
 }

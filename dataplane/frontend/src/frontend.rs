@@ -12,7 +12,6 @@ use bytes::Bytes;
 use parking_lot::Mutex;
 use tessera_config::{Config, ConfigChange, Listener};
 use tessera_events::Events;
-use tessera_limits::TenantStanding;
 use tessera_login::{Login, LoginOptions, Peer};
 use tessera_mqtt::DecodeLimits;
 use tessera_store_base::MemoryBudgets;
@@ -35,7 +34,6 @@ use crate::fairness::throttle::Throttle;
 use crate::fairness::turns::TurnScheduler;
 use crate::metrics::{DropReason, Metrics};
 use crate::outbox::EndReason;
-use crate::outbox::bounds::{RECEIVED_PAYLOAD_BYTES_MAX, STORING_PAYLOAD_BYTES_MAX};
 use crate::outbox::keep_alive::{TICK, Wheel};
 use crate::peers::Request;
 use crate::peers::forward::Forwarder;
@@ -50,6 +48,7 @@ use crate::tenant::Tenants;
 use crate::tenant::connection_limits;
 use crate::tenant::eviction::bounds_with_overdraft;
 use crate::tenant::publisher_rights::PublisherRights;
+use crate::tenant::store_bounds::{RECEIVED_PAYLOAD_BYTES_MAX, STORING_PAYLOAD_BYTES_MAX};
 use crate::usage::UsageMeter;
 use crate::usage::event_counts;
 use crate::usage::meter_reader::MeterReader;
@@ -201,6 +200,7 @@ impl Frontend {
             dist: state.dist.clone(),
             inbox: state.inbox.clone(),
             retain: state.retain.clone(),
+            limits: Arc::downgrade(&state.limits),
             events: state.events.clone(),
             environment: state.environment.clone(),
         }
@@ -272,21 +272,15 @@ fn assemble(services: Services, environment: Environment) -> FrontendState {
         inbox,
         retain,
         transport,
-        level,
     } = services.stores;
     let limits = Arc::new(ActiveLimits::new(services.config.clone()));
     // The inbox may outlive the front end, and must not keep the configuration's file open.
     let active = Arc::downgrade(&limits);
-    let peek = move |tenant: TenantId| active.upgrade().and_then(|active| active.peek(tenant));
-    let (limits_of, known_level) = (peek.clone(), level.clone());
     inbox.limit_by(move |tenant| {
-        limits_of(tenant)
-            .map(|limits| bounds_with_overdraft(&limits, &known_level))
+        let limits = active.upgrade().and_then(|active| active.peek(tenant));
+        limits
+            .map(|limits| bounds_with_overdraft(&limits))
             .unwrap_or_default()
-    });
-    // The devices of a tenant that the configuration lacks or cannot read are refused too, and its data stays.
-    inbox.lock_outs().pause_expiry_while(move |tenant| {
-        peek(tenant).map(|limits| limits.status()) != Some(TenantStanding::Active)
     });
     let clock = Clock::start();
     FrontendState {
@@ -304,7 +298,6 @@ fn assemble(services: Services, environment: Environment) -> FrontendState {
         dist,
         inbox,
         retain,
-        level,
         received_payloads: MemoryBudgets::new(RECEIVED_PAYLOAD_BYTES_MAX),
         storing_payloads: MemoryBudgets::new(STORING_PAYLOAD_BYTES_MAX),
         peers: transport.map(Peers::new),
@@ -385,7 +378,7 @@ impl Listener for ConfigListener {
                 state.interruptions.end(tenant, state.environment.now_ms());
                 limits.remove(tenant);
                 if matches!(change, ConfigChange::TenantUnknown { .. }) {
-                    state.inbox.lock_outs().note_changed(tenant);
+                    state.note_lock_out_changed(tenant);
                 }
                 counts.forget(tenant);
                 connections.end_tenant(tenant, EndReason::TenantClosed);
@@ -454,7 +447,7 @@ fn set_tenant(
         state.connections.objects_changed(tenant);
     }
     if former.map_or(TenantStatus::Active, |former| former.status) != record.status {
-        state.inbox.lock_outs().note_changed(tenant);
+        state.note_lock_out_changed(tenant);
         will::note_status_changed(state, tenant);
     }
     if record.status == TenantStatus::Suspended {

@@ -22,7 +22,6 @@
 //! - `peers` calls the other front ends of a cluster, and forwards connections to them ([`Forwarder`]).
 //! - `cluster` handles their calls, and renews this node's leases.
 //! - `forwarding` chooses the node for a forwarded connection, and takes those of other nodes ([`ConnectionForwarder`]).
-//! - `held_level` has what differs while the cluster is held below level 5.
 //!
 //! Operating:
 //! - `connected` finds this node's connections from outside their tasks.
@@ -70,7 +69,6 @@ mod event_log;
 mod fairness;
 mod forwarding;
 mod frontend;
-mod held_level;
 mod management;
 mod metrics;
 mod outbox;

@@ -1,9 +1,10 @@
 //! Delivers a published message to its receivers.
 //!
 //! `targets` finds the receivers, and `route` hands the message to them. `will`, `system_topics` and `event_topics`
-//! publish the messages that the server itself sends.
+//! publish the messages that the server itself sends. `full` says which bound has refused a message.
 
 pub(crate) mod event_topics;
+pub(crate) mod full;
 pub(crate) mod interleaving;
 pub(crate) mod route;
 pub(crate) mod system_topics;

@@ -22,7 +22,6 @@ use tessera_login::Login;
 use tessera_mqtt::{DecodeLimits, TopicName};
 use tessera_retain::Retain;
 use tessera_session::{AuthMethods, ServerLimits};
-use tessera_shard::KnownLevel;
 use tessera_store_base::MemoryBudgets;
 use tessera_tenancy::TenantId;
 use tokio_util::sync::CancellationToken;
@@ -67,7 +66,6 @@ pub(crate) struct FrontendState {
     pub(crate) stamper: stamps::Stamper,
     pub(crate) session_limits: Arc<ServerLimits>,
     pub(crate) decode_limits: DecodeLimits,
-    pub(crate) level: KnownLevel,
     /// The memory for large payloads that clients send.
     pub(crate) received_payloads: MemoryBudgets,
     /// The same for those that are being stored.

@@ -26,6 +26,7 @@ use tessera_tenancy::{LIMITS, LimitCode, LimitUsage, TenantId, TenantUsage};
 use self::idle::IdleTenants;
 use self::queue_incidents::IncidentReporter;
 use crate::counts::TenantCounts;
+use crate::event_log::log_bounds;
 use crate::metrics::DropReason;
 use crate::state::FrontendState;
 
@@ -268,7 +269,7 @@ impl UsageMeter {
                 .config
                 .tenant(tenant)
                 .is_some_and(|record| record.is_converting);
-        if is_being_copied || state.log_bounds(limits).is_none() {
+        if is_being_copied || log_bounds(limits).is_none() {
             return state
                 .events
                 .report(tenant, state.environment.date_ms(), event);

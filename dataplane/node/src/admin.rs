@@ -18,7 +18,7 @@ use tokio::sync::watch;
 use tokio_util::sync::CancellationToken;
 
 use crate::acceptance::Acceptance;
-use crate::cluster::{CatchUp, ClusterView, Floor, Ports, Quorums};
+use crate::cluster::{CatchUp, ClusterView, Ports, Quorums};
 use crate::config_gate::ConfigGate;
 use crate::control_plane::PushProblem;
 use crate::figures::{FiguresError, TenantFigures};
@@ -40,8 +40,6 @@ pub(crate) struct Admin {
     pub(crate) link: Option<Link>,
     /// `None`: the node is alone.
     pub(crate) quorums: Option<Quorums>,
-    /// `None`: the node is alone.
-    pub(crate) floor: Option<Floor>,
     pub(crate) metrics: Arc<NodeMetrics>,
     pub(crate) tenants: TenantFigures,
     pub(crate) life: Life,
@@ -121,9 +119,7 @@ async fn healthz() -> &'static str {
 /// also says why the node refuses a newer configuration, if it does.
 async fn readyz(State(admin): State<Admin>) -> impl IntoResponse {
     let verdict = admin.acceptance.verdict();
-    let floor = admin.floor.as_ref();
-    let obstacle = verdict.obstacle().or_else(|| floor?.obstacle());
-    let obstacle = obstacle.or_else(|| admin.gate.obstacle());
+    let obstacle = verdict.obstacle().or_else(|| admin.gate.obstacle());
     let address_problem = admin.link.as_ref().and_then(Link::address_problem);
     let quorum_problem = admin.quorums.as_ref().and_then(Quorums::problem);
     if let Some(why) = obstacle.or_else(|| admin.life.obstacle()) {
@@ -141,7 +137,6 @@ async fn readyz(State(admin): State<Admin>) -> impl IntoResponse {
                 admin.problem.get(),
                 quorum_problem,
                 address_problem,
-                floor.and_then(Floor::problem),
                 verdict.problem().map(str::to_owned),
                 admin.metrics.clock.status().problem(),
                 damage.map(|what| format!("its data is damaged: {what}")),

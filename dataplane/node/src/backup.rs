@@ -32,13 +32,13 @@ use tessera_shard::DiskState;
 use tessera_tenancy::backup::{
     BackupNode, BackupRequest, BackupResponse, Checksum, SMALL_BYTES_MAX,
 };
-use tessera_tenancy::{NodeResponse, StoredForm, TenantId};
+use tessera_tenancy::{NodeResponse, TenantId};
 use tokio::runtime::Handle;
 use tokio::time::Instant;
 use tokio_util::sync::CancellationToken;
 
 pub(crate) use self::load::add_next_routes;
-use crate::cluster::{ClusterLevel, OperatorRequests};
+use crate::cluster::OperatorRequests;
 
 use check::{Check, Contents};
 use error::BackupError;
@@ -218,8 +218,7 @@ impl Backups {
         file: Checksum,
         base64: &str,
     ) -> Result<BackupResponse, BackupError> {
-        self.expect_level()?;
-        let mut contents = Contents::open(decode(base64)?, tenant, file, self.level())?;
+        let mut contents = Contents::open(decode(base64)?, tenant, file)?;
         loop {
             if let ControlFlow::Break(response) = contents.check_next()? {
                 return Ok(response);
@@ -257,10 +256,7 @@ impl Backups {
             return Err(BackupError::NoTenant);
         }
         if let BackupRequest::Check { file } = request {
-            self.expect_level()?;
-            return Ok(Job::Check(
-                Check::begin(&self.files, tenant, *file, self.level())?.into(),
-            ));
+            return Ok(Job::Check(Check::begin(&self.files, tenant, *file)?.into()));
         }
         let open =
             |file| -> Result<Source, BackupError> { Ok(Box::new(self.files.open(tenant, file)?)) };
@@ -288,7 +284,6 @@ impl Backups {
         purpose: Purpose,
         open: impl Fn() -> Result<Source, BackupError>,
     ) -> Result<Job, BackupError> {
-        self.expect_level()?;
         let input = Input::new(tenant.is_spread(), open)?;
         let load = Load::new(tenant, purpose, input, self.parts.time.date_ahead_ms());
         Ok(Job::Load(load.into()))
@@ -375,19 +370,6 @@ impl Backups {
             DiskState::Normal => Ok(()),
             DiskState::High | DiskState::Full => Err(BackupError::NoRoom),
         }
-    }
-
-    fn expect_level(&self) -> Result<(), BackupError> {
-        match self.level() >= StoredForm::Restores.level() {
-            true => Ok(()),
-            false => Err(BackupError::Level(StoredForm::Restores.level())),
-        }
-    }
-
-    /// A node that is alone can do all that its version knows.
-    fn level(&self) -> ClusterLevel {
-        let operator_requests = self.parts.operator_requests.as_deref();
-        operator_requests.map_or(ClusterLevel::LATEST, OperatorRequests::level)
     }
 }
 

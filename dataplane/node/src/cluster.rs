@@ -1,7 +1,7 @@
 //! This node as a member of a cluster of several nodes.
 //!
 //! - `member_info`: what members tell each other. `layout` computes the layout from it; `view`: what that means here.
-//! - `floor` raises a cluster with older data. `join_secret`: reads the secret with which this node admits others.
+//! - `level` raises the cluster's level. `join_secret`: reads the secret with which this node admits others.
 //! - `serving`: takes and gives up tenants. `forward`: connections of other tenants. `leave`: gives up everything.
 //! - `catch_up`: the node is not ready while its replicas are far behind. `silent` removes ephemeral nodes that have died.
 //! - `locked_out`: ends a node that has missed a replacement of the key. `quorum`: whom ranges without a quorum wait for.
@@ -10,13 +10,13 @@
 //!   what operators see.
 
 mod catch_up;
-mod floor;
 mod forward;
 #[cfg(test)]
 mod golden;
 mod join_secret;
 pub(crate) mod layout;
 mod leave;
+mod level;
 mod locked_out;
 mod member_info;
 mod operator;
@@ -50,14 +50,13 @@ use tessera_frontend::{Frontend, OpeningStores, Stores, StoresError};
 use tessera_shard::{
     Engine, IDENTITY_RANDOM_LEN, IdentityError, NodeIdentity, OpenError, Role, Slots, StoreKind,
 };
-use tessera_tenancy::{ClusterId, NodeId, StoredForm, TenantId};
+use tessera_tenancy::{ClusterId, NodeId, TenantId};
 use tokio::net::TcpListener;
 use tokio::runtime::Handle;
 use tokio::sync::{Semaphore, watch};
 use tokio_util::sync::CancellationToken;
 
 pub(crate) use self::catch_up::{CatchUp, Ports};
-pub(crate) use self::floor::Floor;
 use self::locked_out::until_locked_out;
 pub use self::member_info::ClusterLevel;
 use self::member_info::{MemberInfo, OwnMemberInfo};
@@ -175,16 +174,25 @@ pub enum ClusterError {
     /// The identity of a new node was not stored.
     #[error(transparent)]
     Identity(#[from] IdentityError),
-    /// Members of the cluster may not know ephemeral nodes.
-    #[error("the cluster has level {}, and ephemeral nodes need level {}: see `tessera cluster raise-level`", .0.0, StoredForm::EphemeralNodes.level().0)]
-    LevelTooLowForEphemeral(ClusterLevel),
-    /// Members of the cluster may not know dedicated nodes.
-    #[error("the cluster has level {}, and dedicated nodes need level {}: see `tessera cluster raise-level`", .0.0, StoredForm::DedicatedNodes.level().0)]
-    LevelTooLowForDedicated(ClusterLevel),
     /// The node has joined with another value of `--dedicated-to`, which is given here.
     #[error("--dedicated-to cannot change: this node has joined {}. Let it leave, and join with an empty data folder", .0.map_or_else(|| "without it".to_owned(), |tenant| format!("for {tenant}")))]
     DedicationChanged(Option<TenantId>),
-    /// The cluster does things that this node does not know.
+    /// A running member cannot read what this version writes.
+    #[error(
+        "member {node} runs Tessera {version} and works at level {} at most, but this version needs level {}. Upgrade the cluster one \
+        release at a time, and remove --cluster-level-max. Or stop all nodes before you start this version",
+        level_max.0,
+        ClusterLevel::FLOOR.0
+    )]
+    MemberTooOld {
+        /// Which.
+        node: NodeId,
+        /// The version of its program.
+        version: String,
+        /// Its highest level.
+        level_max: ClusterLevel,
+    },
+    /// The cluster stores formats that this node does not know.
     #[error("the cluster has level {}, and this node works at level {} at most: start a newer version, or raise --cluster-level-max", level.0, level_max.0)]
     LevelTooHigh {
         /// That of the cluster.
@@ -202,7 +210,6 @@ pub(crate) struct ClusterMember {
     pub(crate) link: Link,
     pub(crate) view: ClusterView,
     pub(crate) membership: Membership,
-    pub(crate) floor: Floor,
     info: OwnMemberInfo,
     probe: slow_disk::DiskProbe,
     pub(crate) threads: ClusterThreads,
@@ -294,13 +301,17 @@ impl ClusterMember {
                 draining: CancellationToken::new(),
                 is_quarantined: Arc::default(),
             },
-            floor: Floor::new(membership.clone()),
             info: OwnMemberInfo::new(info, membership.clone()),
             probe: slow_disk::DiskProbe::new(data_dir),
             link,
             membership,
             threads,
         }))
+    }
+
+    /// See [`level::raise_to_floor`]. Call it before the engine opens, so that a refused node can go back to its former version.
+    pub(crate) async fn raise_to_floor(&self) -> Result<(), ClusterError> {
+        level::raise_to_floor(&self.membership, &self.info).await
     }
 
     /// Lets the engine answer other nodes, and says where its replicas go. Creates the first ranges if this node is the
@@ -360,9 +371,8 @@ impl ClusterMember {
         );
         let removing =
             silent::remove_silent(view.clone(), stores.dist.clone(), self.membership.clone());
-        let raising = self.floor.clone().raise(info.clone());
+        let raising = level::raise_when_due(self.membership.members(), info.clone());
         let serving = Serving {
-            floor: self.floor.clone(),
             withdrawn: CancellationToken::new(),
             probe: self.probe.clone(),
             view,
@@ -541,14 +551,8 @@ fn first_member_info(
     if level > level_max {
         return Err(ClusterError::LevelTooHigh { level, level_max });
     }
-    if options.is_ephemeral && level < StoredForm::EphemeralNodes.level() {
-        return Err(ClusterError::LevelTooLowForEphemeral(level));
-    }
     let former = stored.iter().find(|(member, _)| *member == node);
     let former = former.map(|(_, member)| MemberInfo::of(member));
-    if options.dedicated_to.is_some() && level < StoredForm::DedicatedNodes.level() {
-        return Err(ClusterError::LevelTooLowForDedicated(level));
-    }
     // The other nodes know from this member which tenants have ranges of their own.
     if let Some(former) = former
         .as_ref()
@@ -560,11 +564,15 @@ fn first_member_info(
         is_ephemeral: options.is_ephemeral,
         remote_stores: match options.is_ephemeral {
             true => StoreKind::ALL.to_vec(),
-            false => member_info::remote_stores(&options.roles, level, former.as_ref()),
+            false => member_info::remote_stores(&options.roles, former.as_ref()),
         },
         version: options.version.to_owned(),
         level,
         level_max,
+        hours_at_level_max: former
+            .as_ref()
+            .filter(|former| former.level_max == level_max)
+            .and_then(|former| former.hours_at_level_max),
         roles: Role::ALL
             .into_iter()
             .filter(|role| options.roles.contains(role))

@@ -21,7 +21,6 @@ impl EventRequests<'_> {
         let response = match self.carry_out(request).await {
             Ok(response) => response,
             Err(LogError::Off) => EventResponse::LogOff,
-            Err(LogError::NeedsUpgrade) => EventResponse::UpgradeNeeded,
             Err(LogError::Gone) => EventResponse::EventsGone,
             Err(LogError::NotHere) => return NodeResponse::Absent,
             Err(error @ (LogError::UnknownReader | LogError::Unavailable(_))) => {
@@ -76,7 +75,7 @@ impl EventRequests<'_> {
                 EventResponse::Done
             }
             EventRequest::ReportIntegration { alert } => {
-                frontend.note_alert(tenant, alert).await?;
+                frontend.note_event(tenant, alert.into()).await?;
                 EventResponse::Done
             }
             EventRequest::Unknown => EventResponse::Unknown,
@@ -115,7 +114,7 @@ impl EventRequests<'_> {
                 cursor: reader.cursor,
                 backlog: reader.backlog,
             })),
-            Err(LogError::Off | LogError::NeedsUpgrade | LogError::NotHere) => Ok(None),
+            Err(LogError::Off | LogError::NotHere) => Ok(None),
             Err(error @ (LogError::Gone | LogError::UnknownReader | LogError::Unavailable(_))) => {
                 Err(error)
             }

@@ -335,7 +335,6 @@ impl Node {
         }
         Admin {
             quorums,
-            floor: self.member.as_ref().map(|member| member.floor.clone()),
             config: self.config.clone(),
             problem: pushes.problem(),
             gate: pushes.gate(),

@@ -490,6 +490,7 @@ impl Node {
         let random = Rng::of_part(world.plan.seed, (life << 16) | self.id().0);
         options.environment = Environment {
             workers: Workers::Tasks,
+            asserts_invariants: true,
             disk: Some(self.disk.begin_life()),
             random: Some(random.into_random()),
         };

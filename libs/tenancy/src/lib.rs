@@ -66,7 +66,6 @@ mod hex;
 mod key_file;
 mod response_size;
 mod spread;
-mod stored_form;
 
 pub use change::{
     Change, ChangeBody, CredentialRecord, CredentialSecret, Frame, FrameKey, FrameOpenError,
@@ -117,4 +116,3 @@ pub use report::{
 pub use secret::{GeneratedSecret, KeyId, SecretDigest, SecretError, SecretKind, ServerKey};
 pub use settings::{SettingValues, UnknownValue};
 pub use spread::{PARTITIONS, Partition, SPREAD_IDS_START};
-pub use stored_form::StoredForm;

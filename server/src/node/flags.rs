@@ -163,8 +163,8 @@ pub(super) struct Flags {
     /// different zones, if there are enough. Default: a zone that has no other node.
     #[arg(long, value_name = "ZONE")]
     pub(super) zone: Option<tessera_tenancy::Zone>,
-    /// The highest level of the cluster at which this node works. At level 1, every node has all data. Default: the highest
-    /// that this version supports.
+    /// Keeps the cluster's level from rising above this one, so that its nodes can go back to the former release. Default: the
+    /// highest that this version supports.
     #[arg(long, value_name = "LEVEL")]
     pub(super) cluster_level_max: Option<u16>,
     /// The number of key ranges in a new cluster, for each kind of store.

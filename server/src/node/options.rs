@@ -156,8 +156,14 @@ fn cluster_options(
         .cluster_level_max
         .map_or(ClusterLevel::LATEST, ClusterLevel);
     ensure!(
-        (ClusterLevel::FIRST..=ClusterLevel::LATEST).contains(&level_max),
-        "cluster-level-max is {}: this version knows 1 to {}",
+        level_max >= ClusterLevel::FLOOR,
+        "cluster-level-max is {}, but this version writes no level below {}. Remove the option; older data takes that level as it opens",
+        level_max.0,
+        ClusterLevel::FLOOR.0
+    );
+    ensure!(
+        level_max <= ClusterLevel::LATEST,
+        "cluster-level-max is {}, but this version knows no level above {}",
         level_max.0,
         ClusterLevel::LATEST.0
     );

@@ -16,18 +16,8 @@ async fn a_session_outlives_the_ephemeral_nodes_that_have_served_it() {
     let database = migrated_database();
     let mut operator = Operator::new(&database).await;
     operator.not_run = commands(scale_out("Ephemeral nodes")).collect();
-    operator.settings = "cluster-level-max = 3";
     operator.start(1, "--init-cluster").await;
     operator.run(1, "--minutes", &[]).await.unwrap();
-    operator.settings = "";
-    operator.configure(2);
-    let refused = operator.run(2, "--ephemeral", &[]).await.unwrap_err();
-    assert!(
-        refused.contains("ephemeral nodes need level 4"),
-        "{refused}"
-    );
-    operator.stop(1, Signal::TERM).await;
-    operator.start(1, "--init-cluster").await;
 
     operator.spawn(2, "--ephemeral");
     operator.start(3, "--ephemeral").await;

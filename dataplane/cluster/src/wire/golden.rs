@@ -49,7 +49,6 @@ fn frames_have_the_released_bytes() {
         ),
         (Frame::Ping, "01000000 04"),
         (Frame::Pong, "01000000 05"),
-        // From level 5 on.
         (Frame::OneWay(body()), "03000000 06 aabb"),
     ] {
         let released = released.replace(' ', "");

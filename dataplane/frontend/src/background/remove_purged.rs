@@ -14,7 +14,6 @@ use tessera_tenancy::TenantId;
 use tokio::task::yield_now;
 use tokio::time::sleep;
 
-use crate::held_level;
 use crate::state::FrontendState;
 
 /// Messages of one step. That leaves most of the tenant's queue of commands to its devices.
@@ -51,9 +50,6 @@ async fn search_in_turns(state: &FrontendState) {
         }
         if !std::mem::take(&mut has_advanced) || searches.is_empty() {
             sleep(PAUSE).await;
-        }
-        if !held_level::removes_purged(&state.level) {
-            continue;
         }
         // A purge during a search gets another search after that one.
         for tenant in state

@@ -54,6 +54,6 @@ fn resume(state: &FrontendState, tenant: TenantId) {
         }
     }
     if record().is_some_and(|record| record.status == TenantStatus::Suspended) {
-        state.inbox.lock_outs().note_changed(tenant);
+        state.note_lock_out_changed(tenant);
     }
 }

@@ -4,7 +4,6 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use futures_util::future::join_all;
-use tessera_tenancy::ClusterLevel;
 use tokio::time::{sleep, timeout};
 
 use crate::counts::integration_drops::DropsKey;
@@ -22,7 +21,7 @@ pub(crate) async fn run(state: Arc<FrontendState>) {
             state.counts.integration_drops.until_any().await;
             sleep(COLLECT_FOR).await;
             // Each has its own task, so that a shard without a leader delays no other tenants.
-            for (key, count) in take_storable(&state) {
+            for (key, count) in state.counts.integration_drops.take() {
                 state.detach(store(Arc::clone(&state), key, count));
             }
         }
@@ -32,17 +31,11 @@ pub(crate) async fn run(state: Arc<FrontendState>) {
 
 /// Call it when all connections have ended, because their ends drop messages too.
 pub(crate) async fn store_last(state: &Arc<FrontendState>) {
-    let storing = take_storable(state).map(|(key, count)| store(Arc::clone(state), key, count));
+    let drops = state.counts.integration_drops.take().into_iter();
+    let storing = drops.map(|(key, count)| store(Arc::clone(state), key, count));
     if timeout(LAST_STORE_MAX, join_all(storing)).await.is_err() {
         tracing::warn!("the last drops of some integrations are not counted");
     }
-}
-
-/// Until the cluster's upgrade is finished, the counts stay in memory.
-fn take_storable(state: &FrontendState) -> impl Iterator<Item = (DropsKey, u64)> + use<> {
-    let may_store = state.level.allows(ClusterLevel::QUEUED_QOS_0);
-    let taken = may_store.then(|| state.counts.integration_drops.take());
-    taken.into_iter().flatten()
 }
 
 /// A command with an unknown outcome is repeated: a count that is too high does less harm than a loss that nobody sees.

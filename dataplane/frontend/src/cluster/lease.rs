@@ -165,7 +165,6 @@ async fn request_renewals(
         | Response::Holding(..)
         | Response::Delivering
         | Response::Figures(_)
-        | Response::UnstoredDrops(_)
         | Response::Gap
         | Response::LastChange(_)
         | Response::Gone

@@ -25,7 +25,6 @@ use super::session::completions::{PendingPublish, PublishOutcome};
 use super::session::rate::{Pause, RateDecision};
 use super::{End, Serving, Session, Step};
 use crate::diagnostics::{Affected, Loss};
-use crate::outbox::bounds::can_ever_queue;
 use crate::publish::interleaving::can_interleave;
 use crate::publish::route::{
     BURST_RECEIVERS_MIN, ClientTerms, FanOut, Publication, Routed, Transient,
@@ -33,6 +32,7 @@ use crate::publish::route::{
 use crate::publish::targets::{Origin, Targets};
 use crate::tenant::retained_in_flight::RetainedPublish;
 use crate::tenant::store_batch::STORE_TIMEOUT;
+use crate::tenant::store_bounds::can_ever_queue;
 
 /// A blocked publish is tried again after as long as it has waited already, within these bounds.
 const BLOCKED_PAUSE_MIN: Duration = Duration::from_millis(1);

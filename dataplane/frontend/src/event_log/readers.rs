@@ -19,7 +19,7 @@ use tokio::time::{Instant, sleep, sleep_until};
 
 use super::render::Renderer;
 use super::work::Work;
-use super::{LogError, configured_bounds};
+use super::{LogError, log_bounds};
 use crate::publish::event_topics;
 use crate::state::FrontendState;
 
@@ -119,7 +119,7 @@ fn jobs_of(state: &FrontendState, tenant: TenantId, now_ms: u64) -> Vec<Job> {
 
 /// `None`: the configuration does not have the tenant.
 fn work_of(state: &FrontendState, tenant: TenantId, log: LogState) -> Option<Work> {
-    let bounds = configured_bounds(&*state.limits.peek(tenant.whole())?);
+    let bounds = log_bounds(&*state.limits.peek(tenant.whole())?);
     if tenant.is_partition() {
         // Its log has bounds of its own, and only the log of its tenant reads it.
         let (bounds, readers) = (bounds.map(|_| log.bounds), Default::default());
@@ -209,7 +209,7 @@ async fn forward(
 ) -> Result<(), LogError> {
     let limits = state.limits.peek(partition.whole());
     let bounds = limits
-        .and_then(|limits| configured_bounds(&limits))
+        .and_then(|limits| log_bounds(&limits))
         .ok_or(LogError::Off)?;
     let logs = state.inbox.event_log();
     Ok(logs.forward(partition, published, bounds).await?)

@@ -9,13 +9,10 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use futures_util::future::BoxFuture;
 use tessera_dist::{Dist, DistOpenError};
-use tessera_inbox::{Inbox, ShareMembers};
-use tessera_mqtt::FilterSpec;
+use tessera_inbox::Inbox;
 use tessera_retain::Retain;
-use tessera_shard::{Engine, KnownLevel, Layout, OpenError, PlacementGroups, StoreKind, Transport};
-use tessera_tenancy::TenantId;
+use tessera_shard::{Engine, Layout, OpenError, PlacementGroups, StoreKind, Transport};
 use tokio::sync::watch;
 use tokio::time::sleep;
 
@@ -35,7 +32,6 @@ pub struct Stores {
     pub retain: Retain,
     /// How the other nodes are reached; `None` if this one is alone.
     pub(crate) transport: Option<Arc<dyn Transport>>,
-    pub(crate) level: KnownLevel,
 }
 
 /// Stores that may still lack their first replicas, and cannot be used until they have them.
@@ -127,8 +123,6 @@ impl Stores {
     }
 
     fn new(engine: &Engine, dist: Dist, inbox: Inbox, retain: Retain) -> Self {
-        let upkeep = inbox.upkeep();
-        upkeep.find_members_in(MembersInRoutes(dist.clone()));
         let transport = engine.transport().cloned();
         if transport.is_some() {
             for fences in [dist.fences(), inbox.fences(), retain.fences()] {
@@ -140,7 +134,6 @@ impl Stores {
             retain,
             dist,
             transport,
-            level: engine.level().clone(),
         }
     }
 
@@ -149,20 +142,5 @@ impl Stores {
         layout.groups_ready_in(&self.dist.shards_in_contact())
             & self.inbox.ready_groups(layout)
             & self.retain.ready_groups(layout)
-    }
-}
-
-/// A member of a shared subscription has its route from before its SUBACK on.
-struct MembersInRoutes(Dist);
-
-impl ShareMembers for MembersInRoutes {
-    fn may_have_any<'a>(&'a self, tenant: TenantId, filter: &'a FilterSpec) -> BoxFuture<'a, bool> {
-        Box::pin(async move {
-            let Ok(routes) = self.0.tenant(tenant).await else {
-                return true;
-            };
-            // Without its lease, a node may not know all routes.
-            !self.0.holds_lease(tenant) || routes.snapshot().receivers(filter, 1) > 0
-        })
     }
 }

@@ -4,8 +4,7 @@
 
 use tessera_events::{Event, LogEvent};
 use tessera_inbox::{EventContent, EventSearch, LogState, LoggedEvent, SessionError};
-use tessera_tenancy::event_request::Alert;
-use tessera_tenancy::{CLIENT_ID_LEN_MAX, ClusterLevel, EventCursor, ObjectId, TenantId};
+use tessera_tenancy::{CLIENT_ID_LEN_MAX, EventCursor, ObjectId, TenantId};
 
 use crate::event_log::LogError;
 use crate::event_log::render::{LastSeen, Renderer};
@@ -75,14 +74,6 @@ impl Frontend {
     /// Adds an event that is about no client to the tenant's log. Without a log it goes to the collectors of events.
     pub async fn note_event(&self, tenant: TenantId, event: Event) -> Result<(), LogError> {
         self.state.note_event(tenant, event).await
-    }
-
-    /// The same for an event about an integration, which an older node could not read from the log.
-    pub async fn note_alert(&self, tenant: TenantId, alert: Alert) -> Result<(), LogError> {
-        if !self.state.level.allows(ClusterLevel::INTEGRATION_EVENTS) {
-            return Err(LogError::NeedsUpgrade);
-        }
-        self.note_event(tenant, alert.into()).await
     }
 
     /// One page of events.

@@ -3,12 +3,12 @@
 use tessera_inbox::Queued;
 use tessera_mqtt::ForwardedProperty;
 use tessera_store_base::payloads::Excerpt;
+use tessera_tenancy::TenantId;
 use tessera_tenancy::queues::QueueName;
 use tessera_tenancy::stored::{
     MessageExcerpt, PAGE_BYTES_MAX, PAYLOAD_PART_BYTES_MAX, QueueEntry, StoredResponse,
     count_within,
 };
-use tessera_tenancy::{ClusterLevel, TenantId};
 
 use super::error::RequestError;
 use super::excerpt::ReadTime;
@@ -21,9 +21,6 @@ impl Frontend {
         after: Option<&str>,
         limit: usize,
     ) -> Result<StoredResponse, RequestError> {
-        if !self.state.level.allows(ClusterLevel::WHOLE_QUEUES) {
-            return Ok(StoredResponse::UpgradeNeeded);
-        }
         let found = self.state.inbox.queues().find(tenant, after, limit).await?;
         Ok(StoredResponse::Queues {
             queues: found.queues,
@@ -38,9 +35,6 @@ impl Frontend {
         span: (u64, usize),
         offset: usize,
     ) -> Result<StoredResponse, RequestError> {
-        if !self.state.level.allows(ClusterLevel::WHOLE_QUEUES) {
-            return Ok(StoredResponse::UpgradeNeeded);
-        }
         let (inbox, time) = (&self.state.inbox, ReadTime::now(&self.state.environment));
         let part = offset..offset.saturating_add(PAYLOAD_PART_BYTES_MAX);
         let page = inbox.queues().read(tenant, queue, span, part, time.now_ms);

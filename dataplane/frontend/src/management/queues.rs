@@ -3,15 +3,13 @@
 use futures_util::future::try_join_all;
 use tessera_mqtt::ClientId;
 use tessera_tenancy::stored::{MessageExcerpt, PAGE_BYTES_MAX, StoredResponse, count_within};
-use tessera_tenancy::{ClusterLevel, NodeRequestKind, NodeResponse, ObjectId, TenantId};
+use tessera_tenancy::{NodeRequestKind, NodeResponse, ObjectId, TenantId};
 
 use super::error::RequestError;
 use super::excerpt::ReadTime;
 use crate::connected::mailboxes::MailboxRequest;
 use crate::frontend::Frontend;
-use crate::held_level;
 use crate::outbox::ListedClient;
-use crate::peers::{Request, Response};
 
 impl Frontend {
     pub(super) async fn backlog(
@@ -20,41 +18,13 @@ impl Frontend {
         integration: ObjectId,
     ) -> Result<NodeResponse, RequestError> {
         let state = &self.state;
-        if !held_level::has_integrations(&state.level) {
-            return Ok(NodeResponse::Unavailable);
-        }
         let integrations = state.inbox.integrations();
         let mut backlog = integrations.get(tenant, integration).await?.backlog;
         let ahead_ms = state.environment.date_ahead_ms();
         backlog.oldest_ms = backlog
             .oldest_ms
             .map(|at_ms| at_ms.saturating_add_signed(ahead_ms));
-        if !state.level.allows(ClusterLevel::QUEUED_QOS_0) {
-            let unstored = self.unstored_drops(tenant, integration).await;
-            backlog.dropped = backlog.dropped.saturating_add(unstored);
-        }
         Ok(NodeResponse::Backlog(backlog))
-    }
-
-    /// The drops that nodes keep in memory until the cluster's upgrade is finished.
-    async fn unstored_drops(&self, tenant: TenantId, integration: ObjectId) -> u64 {
-        let state = &self.state;
-        let own = state.counts.integration_drops.of(tenant, integration);
-        let Some(peers) = &state.peers else {
-            return own;
-        };
-        let request = Request::UnstoredDrops {
-            tenant: tenant.into(),
-            integration: *integration.as_bytes(),
-        };
-        let responses = peers.call_others(&state.dist, tenant, &request).await;
-        let of_others = responses.into_iter().flatten().map(|(_, response)| {
-            let Some(Response::UnstoredDrops(count)) = response else {
-                return 0;
-            };
-            count
-        });
-        of_others.fold(own, u64::saturating_add)
     }
 
     pub(super) async fn backlogs(
@@ -112,9 +82,6 @@ impl Frontend {
         through: Option<u64>,
     ) -> Result<StoredResponse, RequestError> {
         let state = &self.state;
-        if !held_level::drops_queued(&state.level) {
-            return Ok(StoredResponse::UpgradeNeeded);
-        }
         let dropped = match state
             .connections
             .client(tenant, &ListedClient::from(client.clone()))

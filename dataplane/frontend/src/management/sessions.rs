@@ -65,8 +65,7 @@ impl Frontend {
         if !self.state.dist.is_in_contact(tenant) {
             return Err(RequestError::NoLease);
         }
-        let limits = self.state.limits.peek(tenant);
-        let is_logged = limits.is_some_and(|limits| self.state.log_bounds(&limits).is_some());
+        let is_logged = self.state.is_log_configured(tenant);
         let request = AttachRequest {
             tenant,
             client: Arc::new(stored.client.clone()),

@@ -241,13 +241,3 @@ fn one_way_batches_have_the_bytes_of_level_5() {
     assert_bytes(&Request::DeliverAndConfirm(batch()), &fields("0b"));
     assert_bytes(&Response::Gap, &["09"]);
 }
-
-#[test]
-fn unstored_drops_have_the_bytes_of_level_6() {
-    let request = Request::UnstoredDrops {
-        tenant: TENANT.into(),
-        integration: [0x22; 16],
-    };
-    assert_bytes(&request, &["0c", TENANT_BYTES, &"22".repeat(16)]);
-    assert_bytes(&Response::UnstoredDrops(300), &["0a ac02"]);
-}

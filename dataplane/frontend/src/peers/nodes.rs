@@ -76,7 +76,7 @@ impl Nodes for ClusterNodes {
         ended: NodeSession,
         inbox: &'a Fences,
     ) -> BoxFuture<'a, bool> {
-        Box::pin(async move { !inbox.is_enabled() || self.fence_all(tenant, ended, inbox).await })
+        Box::pin(self.fence_all(tenant, ended, inbox))
     }
 }
 

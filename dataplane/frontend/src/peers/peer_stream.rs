@@ -394,7 +394,6 @@ impl BatchSender {
                     | Response::Done
                     | Response::Unavailable
                     | Response::Figures(_)
-                    | Response::UnstoredDrops(_)
                     | Response::LastChange(_),
                 )
                 | None => {

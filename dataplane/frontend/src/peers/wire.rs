@@ -52,13 +52,8 @@ pub(crate) enum Request {
     DeliverOneWay(Batch),
     /// The batch after those. Its response stands for them too.
     DeliverAndConfirm(Batch),
-    /// Name the drops of this integration that you have not stored. It is sent only below
-    /// [`ClusterLevel::QUEUED_QOS_0`](tessera_tenancy::ClusterLevel::QUEUED_QOS_0). An older version has none, and answers
-    /// [`Response::Unavailable`].
-    UnstoredDrops {
-        tenant: TenantBytes,
-        integration: [u8; 16],
-    },
+    /// Never sent. It keeps its number from a new request, which 0.5.0 would take for one of its own.
+    Reserved,
 }
 
 impl Request {
@@ -80,7 +75,7 @@ impl Request {
             | Self::Spent { .. }
             | Self::LastChange { .. }
             | Self::Figures { .. }
-            | Self::UnstoredDrops { .. }
+            | Self::Reserved
             | Self::CheckUnlocked { .. } => Lane::Messages,
         }
     }
@@ -107,7 +102,6 @@ pub(crate) enum Response {
     Figures(NodeFigures),
     /// The batch was not delivered, because a one-way batch before it is missing.
     Gap,
-    UnstoredDrops(u64),
 }
 
 /// What one node counts for a tenant. Messages and bytes count from the start of its process.

@@ -297,7 +297,7 @@ impl FanOut {
         }
         let qos = publication.message.qos;
         let queues_qos0 =
-            targets.stamped_as.is_some() && qos == Qos::AtMostOnce && queues_qos0(state, tenant);
+            targets.stamped_as.is_some() && qos == Qos::AtMostOnce && queues_qos0(tenant);
         let is_located = || {
             let span = self.done..span.end;
             locate_except_backlogs(tenant, (qos, queues_qos0), targets, span)

@@ -10,7 +10,6 @@ use tessera_events::{Event, Sampled};
 use tessera_inbox::{Inbox, TenantBounds};
 use tessera_limits::TenantLimits;
 use tessera_mqtt::ClientId;
-use tessera_shard::KnownLevel;
 use tessera_tenancy::integration::is_dead_letter_client;
 use tessera_tenancy::{LimitCode, QueueOverflow};
 use tokio::sync::Notify;
@@ -18,9 +17,8 @@ use tokio::sync::Notify;
 use crate::clock::Environment;
 use crate::counts::TenantCounts;
 use crate::diagnostics::Affected;
-use crate::held_level;
 use crate::metrics::DropReason;
-use crate::outbox::bounds::inbox_bounds;
+use crate::tenant::store_bounds::inbox_bounds;
 
 /// The limit may be overdrawn by one part in this many. That is 50 seconds or more of what a built-in plan may store.
 const OVERDRAFT_PARTS: u64 = 8;
@@ -57,10 +55,10 @@ enum Run {
 }
 
 /// What the commands of the inbox enforce.
-pub(crate) fn bounds_with_overdraft(limits: &TenantLimits, level: &KnownLevel) -> TenantBounds {
+pub(crate) fn bounds_with_overdraft(limits: &TenantLimits) -> TenantBounds {
     let mut bounds = inbox_bounds(limits);
     if bounds.queue_bytes.is_some()
-        && let Some(max) = evicts_above(limits, level)
+        && let Some(max) = evicts_above(limits)
     {
         let overdraft = (max / OVERDRAFT_PARTS).max(OVERDRAFT_BYTES_MIN);
         bounds.queue_bytes = Some(max.saturating_add(overdraft));
@@ -69,29 +67,21 @@ pub(crate) fn bounds_with_overdraft(limits: &TenantLimits, level: &KnownLevel) -
 }
 
 /// `None`: there is no limit, or no stored message may be dropped.
-pub(crate) fn evicts_above(limits: &TenantLimits, level: &KnownLevel) -> Option<u64> {
+pub(crate) fn evicts_above(limits: &TenantLimits) -> Option<u64> {
     limits.read(|values, settings| {
-        let may_drop =
-            settings.queue_overflow == QueueOverflow::DropOldest && held_level::drops_queued(level);
+        let may_drop = settings.queue_overflow == QueueOverflow::DropOldest;
         values.get(LimitCode::SessionBytes).filter(|_| may_drop)
     })
 }
 
 impl Eviction {
     /// Counts stored bytes. Returns whether the tenant may be above its limit now.
-    pub(crate) fn is_due(
-        &self,
-        bytes: u64,
-        limits: &TenantLimits,
-        inbox: &Inbox,
-        level: &KnownLevel,
-    ) -> bool {
+    pub(crate) fn is_due(&self, bytes: u64, limits: &TenantLimits, inbox: &Inbox) -> bool {
         let generation = limits.generation();
         if self.state.lock().spend(bytes, generation) {
             return false;
         }
-        // Without evictions, the checks still go on: raising the cluster's level turns them on, and changes no generation.
-        let free = evicts_above(limits, level).map_or(Some(OVERDRAFT_BYTES_MIN), |max| {
+        let free = evicts_above(limits).map_or(Some(u64::MAX), |max| {
             let tenant = limits.tenant();
             // A copy of the figures is trusted only while it is far from the limit.
             let is_copy = tenant.is_spread() || inbox.is_remote(tenant);
@@ -120,13 +110,12 @@ impl Eviction {
         &self,
         counts: &TenantCounts,
         inbox: &Inbox,
-        level: &KnownLevel,
         environment: &Environment,
     ) {
         let (limits, tenant) = (&counts.limits, counts.limits.tenant());
         self.serve_requests(|| async {
             let generation = limits.generation();
-            let Some(max) = evicts_above(limits, level) else {
+            let Some(max) = evicts_above(limits) else {
                 return;
             };
             let queues = inbox.queues();

@@ -13,8 +13,8 @@ use tessera_tenancy::{LimitCode, TenantId};
 use crate::counts::TenantCounts;
 use crate::diagnostics::Affected;
 use crate::metrics::DropReason;
-use crate::outbox::bounds::limit_of;
 use crate::state::FrontendState;
+use crate::tenant::store_bounds::limit_of;
 
 /// A queue can become nearly full again and again. It is named at most once in this time.
 const WARNING_PAUSE: Duration = Duration::from_secs(60);

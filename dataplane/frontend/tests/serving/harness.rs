@@ -121,7 +121,7 @@ impl Harness {
         while restarted
             .inbox
             .upkeep()
-            .expire(unix_ms())
+            .expire(unix_ms(), &restarted.frontend.background())
             .await
             .unwrap()
             .more

@@ -66,7 +66,12 @@ async fn a_session_and_its_shared_queue_outlast_a_suspension_and_refused_devices
     let mut rounds = tokio::time::interval(std::time::Duration::from_millis(50));
     while presence(&harness, BETA, "reader").await.is_some() {
         rounds.tick().await;
-        harness.inbox.upkeep().expire(unix_ms()).await.unwrap();
+        harness
+            .inbox
+            .upkeep()
+            .expire(unix_ms(), &harness.frontend.background())
+            .await
+            .unwrap();
     }
     harness.change(set_tenant(ACME, free()));
     let mut reader = harness.device().await;

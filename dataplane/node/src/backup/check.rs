@@ -5,12 +5,11 @@ use std::ops::ControlFlow;
 use tessera_inbox::SessionsCheck;
 use tessera_retain::RetainedPage;
 use tessera_tenancy::backup::{BackupResponse, Checksum};
-use tessera_tenancy::{Partition, StoredForm, TenantId};
+use tessera_tenancy::{Partition, TenantId};
 
 use super::error::BackupError;
 use super::files::Files;
 use super::records::{Record, Records, Source};
-use crate::cluster::ClusterLevel;
 
 /// A job that checks a file before it is loaded. A file that fails is removed, so that the next attempt sends it again.
 pub(super) struct Check {
@@ -28,8 +27,6 @@ pub(super) struct Contents {
     is_undivided: bool,
     /// The partition of the sessions that are being checked.
     partition: Option<Partition>,
-    /// The level of the cluster, which must allow what the file has.
-    level: ClusterLevel,
 }
 
 impl Check {
@@ -37,14 +34,8 @@ impl Check {
         files: &Files,
         tenant: TenantId,
         file: Checksum,
-        level: ClusterLevel,
     ) -> Result<Self, BackupError> {
-        let contents = Contents::open(
-            Box::new(files.open_received(tenant, file)?),
-            tenant,
-            file,
-            level,
-        );
+        let contents = Contents::open(Box::new(files.open_received(tenant, file)?), tenant, file);
         if contents.is_err() {
             files.remove(tenant, file)?;
         }
@@ -74,11 +65,7 @@ impl Contents {
         source: Source,
         tenant: TenantId,
         file: Checksum,
-        level: ClusterLevel,
     ) -> Result<Self, BackupError> {
-        if tenant.is_spread() && level < StoredForm::SpreadTenants.level() {
-            return Err(BackupError::Level(StoredForm::SpreadTenants.level()));
-        }
         Ok(Self {
             file,
             records: Records::open(source)?,
@@ -86,49 +73,37 @@ impl Contents {
             is_spread: tenant.is_spread(),
             is_undivided: false,
             partition: None,
-            level,
         })
     }
 
     pub(super) fn check_next(&mut self) -> Result<ControlFlow<BackupResponse>, BackupError> {
-        let has_large_message = match self.records.read()? {
+        match self.records.read()? {
             Some(Record::Partition(_)) if !self.is_spread => return Err(BackupError::OtherSpread),
             Some(Record::Partition(next)) => {
                 std::mem::take(&mut self.sessions).finish()?;
                 if self.is_undivided || self.partition.replace(next) >= Some(next) {
                     return Err(BackupError::UnknownForm);
                 }
-                false
             }
             Some(Record::Conversion) => {
                 if !self.is_spread || self.is_undivided || self.partition.is_some() {
                     return Err(BackupError::UnknownForm);
                 }
                 (self.sessions, self.is_undivided) = (SessionsCheck::for_conversion(), true);
-                false
             }
             Some(Record::Sessions(page)) => {
                 self.is_undivided = self.partition.is_none();
                 self.sessions.add(&page)?;
-                self.sessions.has_large_payloads()
             }
             Some(Record::Retained(page)) => {
                 // At the time 0 nothing has expired, so every message is read.
-                RetainedPage::read(&page, 0)
-                    .ok_or(BackupError::UnknownForm)?
-                    .is_large_message()
+                RetainedPage::read(&page, 0).ok_or(BackupError::UnknownForm)?;
             }
             None if self.records.checksum() != self.file => return Err(BackupError::Damaged),
             None => {
                 self.sessions.finish()?;
                 return Ok(ControlFlow::Break(BackupResponse::Done));
             }
-        };
-        if self.sessions.needs_level_5() && self.level < StoredForm::PausedExpiry.level() {
-            return Err(BackupError::Level(StoredForm::PausedExpiry.level()));
-        }
-        if has_large_message && self.level < StoredForm::LargeMessages.level() {
-            return Err(BackupError::Level(StoredForm::LargeMessages.level()));
         }
         Ok(ControlFlow::Continue(()))
     }

@@ -8,8 +8,6 @@ use tessera_tenancy::TenantId;
 use tessera_tenancy::backup::BackupResponse;
 use tracing::warn;
 
-use crate::cluster::ClusterLevel;
-
 /// Why a step of a backup or a restore failed. Operators read these texts.
 #[derive(Debug, thiserror::Error)]
 pub(crate) enum BackupError {
@@ -21,8 +19,6 @@ pub(crate) enum BackupError {
     NoRoom,
     #[error("the node cannot use its folder `backups`: {0}")]
     File(#[from] io::Error),
-    #[error("this restore needs level {level} of the cluster: run `tessera cluster raise-level {level}`", level = .0.0)]
-    Level(ClusterLevel),
     #[error("a backup of a spread tenant can be restored only into a spread tenant")]
     OtherSpread,
     #[error("the data has not arrived as the backup has it")]

@@ -85,7 +85,7 @@ const fn entries_behind(shard: &ShardStatus) -> Option<u64> {
 #[cfg(test)]
 mod tests {
     use bytes::Bytes;
-    use tessera_shard::{Members, NodePlacement, Replication, ShardId, StoreKind};
+    use tessera_shard::{Members, NodePlacement, ShardId, StoreKind};
 
     use super::*;
 
@@ -123,7 +123,7 @@ mod tests {
             is_reachable: node <= 4,
             ..NodePlacement::active(NodeId(node))
         };
-        let layout = Layout::new((1..=6).map(placement).collect(), Replication::Everywhere);
+        let layout = Layout::new((1..=6).map(placement).collect());
         obstacle(NodeId(1), shards, &layout, ports)
     }
 

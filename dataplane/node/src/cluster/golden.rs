@@ -1,4 +1,4 @@
-//! The JSON that members of release 3d58365 exchange. Its nodes share a cluster with newer ones during an upgrade, so
+//! The JSON that members of release 0.5.0 exchange. Its nodes share a cluster with newer ones during an upgrade, so
 //! newer ones read it and write it in the same way.
 
 use serde::Serialize;
@@ -18,9 +18,9 @@ fn assert_kept<T: Serialize + DeserializeOwned>(released: &Value) {
 
 #[test]
 fn member_info_keeps_the_released_form() {
-    for disk in ["ok", "nearly_full", "full", "slow"] {
+    for disk in ["ok", "nearly_full", "full", "slow", "damaged"] {
         assert_kept::<MemberInfo>(&json!({
-            "version": "0.1.0 (3d58365)", "level": 2, "level_max": 3, "roles": ["devices", "dist", "inbox", "retain"],
+            "version": "0.5.0 (d90abe7f)", "level": 5, "level_max": 6, "roles": ["devices", "dist", "inbox", "retain"],
             "disk": disk, "ready": [u64::MAX, 0, 1, 2], "in_use": [3, 4, 5, 6],
         }));
     }
@@ -55,7 +55,7 @@ fn the_report_of_a_member_keeps_the_released_form() {
         "id": "1", "store": "inbox", "first_key": "80", "leader": "2", "voters": ["2"], "learners": ["3"], "bytes": 4,
         "is_placed": true,
     });
-    let replica = json!({"range": range, "term": 5, "committed": 7, "applied": 6});
+    let replica = json!({"range": range, "end_key": "", "term": 5, "committed": 7, "applied": 6});
     assert_kept::<MemberReport>(
         &json!({"connections": 9, "connections_passed_on": 8, "replicas": [replica]}),
     );

@@ -6,11 +6,11 @@ use std::time::Duration;
 
 use tessera_cluster::{MemberStatus, Membership, Standing};
 use tessera_shard::{KnownLevel, Layout, NodePlacement, PlacementGroups, PlacementState};
-use tessera_tenancy::{NodeId, StoredForm};
+use tessera_tenancy::NodeId;
 use tokio::sync::watch;
 use tokio::time::{Instant, interval};
 
-use super::member_info::{ClusterLevel, Disk, MemberInfo, highest_level, replication_at};
+use super::member_info::{ClusterLevel, Disk, MemberInfo, highest_level};
 
 /// A member that is down for this time loses its votes to others. Most are back earlier.
 const REPLACED_AFTER: Duration = Duration::from_mins(15);
@@ -55,8 +55,6 @@ impl DownTimes {
         let answering = members.iter().filter(|member| member.is_reachable);
         let replaced =
             Vec::from_iter(answering.flat_map(|one| MemberInfo::of(&one.member).replaced));
-        // Below this level, some nodes may not know zones, and would compute another layout.
-        let has_zones = level_of(members) >= StoredForm::Placement.level();
         let placements = members.iter().map(|member| {
             let down = self.0.get(&member.node);
             let is_down_for_long = down.is_some_and(|since| now - *since >= REPLACED_AFTER);
@@ -68,7 +66,7 @@ impl DownTimes {
             NodePlacement {
                 node: member.node,
                 dedicated_to: info.dedicated_to,
-                zone: info.zone.filter(|_| has_zones),
+                zone: info.zone,
                 is_ephemeral: info.is_ephemeral,
                 remote_stores: info.remote_stores,
                 reassignments: info.reassignments,
@@ -106,10 +104,7 @@ pub(super) async fn announce(
         let current = members.borrow_and_update().clone();
         level.raise(level_of(&current));
         let placements = down.placements(&current, Instant::now());
-        layout.send_replace(Arc::new(Layout::new(
-            placements,
-            replication_at(level_of(&current)),
-        )));
+        layout.send_replace(Arc::new(Layout::new(placements)));
         tokio::select! {
             changed = members.changed() => if changed.is_err() { return },
             _at = look.tick() => {}
@@ -128,25 +123,6 @@ mod tests {
             .iter()
             .filter(|placement| placement.roles.is_empty());
         placements.map(|placement| placement.node.0).collect()
-    }
-
-    #[test]
-    fn zones_count_only_when_every_member_knows_them() {
-        let mut members = members(&[true]);
-        for (level, has_zone) in [
-            (StoredForm::Restores.level(), false),
-            (StoredForm::Placement.level(), true),
-        ] {
-            let (zone, info) = ("a".parse().ok(), MemberInfo::default());
-            members[0].member.record.info = MemberInfo {
-                level,
-                zone,
-                ..info
-            }
-            .encode();
-            let placements = DownTimes::default().placements(&members, Instant::now());
-            assert_eq!(placements[0].zone.is_some(), has_zone);
-        }
     }
 
     #[tokio::test(start_paused = true)]

@@ -5,9 +5,9 @@ use std::sync::Arc;
 use parking_lot::Mutex;
 use serde::{Deserialize, Serialize};
 use tessera_cluster::{Member, Membership};
-use tessera_shard::{PlacementGroups, Reassignments, Replication, Role, Slots, StoreKind};
+use tessera_shard::{PlacementGroups, Reassignments, Role, Slots, StoreKind};
 pub use tessera_tenancy::ClusterLevel;
-use tessera_tenancy::{NodeId, StoredForm, TenantId, Zone};
+use tessera_tenancy::{NodeId, TenantId, Zone};
 
 /// Members that one member names as replaced.
 pub(super) const REPLACED_MAX: usize = 8;
@@ -17,25 +17,10 @@ pub(super) fn highest_level<'m>(members: impl Iterator<Item = &'m Member>) -> Op
     members.map(|member| MemberInfo::of(member).level).max()
 }
 
-pub(super) fn replication_at(level: ClusterLevel) -> Replication {
-    if level >= StoredForm::Slices.level() {
-        Replication::BySlice
-    } else {
-        Replication::Everywhere
-    }
-}
-
 /// The stores that a starting permanent member uses without a replica: those whose roles it has lacked ever since it joined. `former` is
 /// its info from its last start.
-pub(super) fn remote_stores(
-    roles: &[Role],
-    level: ClusterLevel,
-    former: Option<&MemberInfo>,
-) -> Vec<StoreKind> {
-    let was_remote = |kind: &StoreKind| match former {
-        Some(former) => former.remote_stores.contains(kind),
-        None => level >= StoredForm::Placement.level(),
-    };
+pub(super) fn remote_stores(roles: &[Role], former: Option<&MemberInfo>) -> Vec<StoreKind> {
+    let was_remote = |kind: &StoreKind| former.is_none_or(|one| one.remote_stores.contains(kind));
     let lacking = StoreKind::OPTIONAL
         .into_iter()
         .filter(|kind| !roles.contains(&Role::from(*kind)));
@@ -51,11 +36,11 @@ pub(crate) enum Disk {
     NearlyFull,
     Full,
     Slow,
-    /// From the level of [`StoredForm::ComparedReplicas`] on.
     Damaged,
 }
 
-/// What a member tells the others about itself. It travels as JSON, so that later versions can add fields. New values of an enum need a new level.
+/// What a member tells the others about itself. It travels as JSON, so that later versions can add fields. A member announces a
+/// new behaviour with such a field. New values of an enum need a new level, because every member stores them.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default)]
 pub(super) struct MemberInfo {
@@ -65,6 +50,9 @@ pub(super) struct MemberInfo {
     pub(super) level: ClusterLevel,
     /// The highest level at which it can work.
     pub(super) level_max: ClusterLevel,
+    /// For how long it has run with this `level_max` while the cluster has a lower level.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub(super) hours_at_level_max: Option<u8>,
     pub(super) roles: Vec<Role>,
     #[serde(skip_serializing_if = "Option::is_none")]
     pub(super) zone: Option<Zone>,
@@ -88,7 +76,7 @@ pub(super) struct MemberInfo {
     /// See [`NodePlacement::reassignments`](tessera_shard::NodePlacement::reassignments).
     #[serde(skip_serializing_if = "Reassignments::is_empty")]
     pub(super) reassignments: Reassignments,
-    /// Members that are down, and whose work others have got. So a member that starts agrees at once. From level 4 on.
+    /// Members that are down, and whose work others have got. So a member that starts agrees at once.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub(super) replaced: Vec<NodeId>,
 }
@@ -154,7 +142,7 @@ pub(super) mod tests {
     /// Members with all roles, numbered from 1.
     pub(in crate::cluster) fn members(reachable: &[bool]) -> Vec<MemberStatus> {
         let info = MemberInfo {
-            level: ClusterLevel::FIRST,
+            level: ClusterLevel::FLOOR,
             level_max: ClusterLevel::LATEST,
             roles: Role::ALL.to_vec(),
             ..MemberInfo::default()
@@ -184,30 +172,24 @@ pub(super) mod tests {
 
     #[test]
     fn a_store_is_remote_only_if_the_member_has_never_needed_its_replicas() {
-        let (level, both) = (ClusterLevel::LATEST, StoreKind::OPTIONAL.to_vec());
-        assert_eq!(
-            remote_stores(&[Role::Inbox], level, None),
-            [StoreKind::Retain]
-        );
-        assert_eq!(
-            remote_stores(&[Role::Dist], StoredForm::Restores.level(), None),
-            []
-        );
+        let both = StoreKind::OPTIONAL.to_vec();
+        assert_eq!(remote_stores(&[Role::Inbox], None), [StoreKind::Retain]);
         let mut former = MemberInfo::default();
-        assert_eq!(remote_stores(&[Role::Dist], level, Some(&former)), []);
+        assert_eq!(remote_stores(&[Role::Dist], Some(&former)), []);
         former.remote_stores = both;
         assert_eq!(
-            remote_stores(&[Role::Retain], level, Some(&former)),
+            remote_stores(&[Role::Retain], Some(&former)),
             [StoreKind::Inbox]
         );
     }
 
     #[test]
-    fn the_longest_info_is_one_that_every_release_accepts() {
+    fn the_longest_info_is_one_that_the_last_release_accepts() {
         let info = MemberInfo {
             version: "v".repeat(100),
             level: ClusterLevel(u16::MAX),
             level_max: ClusterLevel(u16::MAX),
+            hours_at_level_max: Some(u8::MAX),
             roles: Role::ALL.to_vec(),
             zone: Some("z".repeat(63).parse().unwrap()),
             is_ephemeral: true,
@@ -220,9 +202,6 @@ pub(super) mod tests {
             reassignments: Reassignments::default(),
             replaced: Vec::new(),
         };
-        assert!(info.encode().len() <= 768);
-
-        // These need a level that only the versions with the larger bound know.
         let substitute = |slot: tessera_shard::Slot| {
             (slot.0 >= 224).then(|| NodeId(u64::MAX - u64::from(slot.0)))
         };

@@ -113,7 +113,7 @@ fn unserved(layout: &Layout) -> Option<String> {
 
 #[cfg(test)]
 mod tests {
-    use tessera_shard::{NodePlacement, PlacementGroups, Replication, Slots};
+    use tessera_shard::{NodePlacement, PlacementGroups, Slots};
     use tessera_tenancy::TenantId;
 
     use super::*;
@@ -134,7 +134,7 @@ mod tests {
                 ..NodePlacement::active(NodeId(node))
             });
             let placements = common.chain(dedicated).collect();
-            unserved(&Layout::new(placements, Replication::BySlice))
+            unserved(&Layout::new(placements))
         };
         assert_eq!(with_dedicated_down(1), None);
         let problem = with_dedicated_down(3).unwrap();

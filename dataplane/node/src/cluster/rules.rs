@@ -169,7 +169,7 @@ mod tests {
         assert_eq!(check_level(&members, ClusterLevel::LATEST), Ok(()));
         assert!(check_level(&members, ClusterLevel(0)).is_err());
         change(&mut members[1], |info| {
-            info.level_max = ClusterLevel::FIRST;
+            info.level_max = ClusterLevel(ClusterLevel::LATEST.0 - 1);
         });
         assert!(check_level(&members, ClusterLevel::LATEST).is_err());
     }

@@ -7,12 +7,11 @@ use std::time::Duration;
 use tessera_config::Config;
 use tessera_frontend::{Frontend, ServedSlots, Stores};
 use tessera_shard::{DiskState, Engine, PlacementGroups};
-use tessera_tenancy::{NodeId, StoredForm};
+use tessera_tenancy::NodeId;
 use tokio::time::{sleep, timeout};
 use tokio_util::sync::CancellationToken;
 
 use super::catch_up::{CatchUp, Ports};
-use super::floor::Floor;
 use super::member_info::{Disk, OwnMemberInfo, REPLACED_MAX};
 use super::slow_disk::{DiskProbe, DiskSpeed, SlowDiskDetector, is_dispensable};
 use super::view::ClusterView;
@@ -35,7 +34,6 @@ pub(super) struct Serving {
     pub(super) config: Config,
     pub(super) frontend: Frontend,
     pub(super) acceptance: Acceptance,
-    pub(super) floor: Floor,
     /// `None`: the node is ephemeral.
     pub(super) gate: Option<ConfigGate>,
     pub(super) load: DevicesLoad,
@@ -151,7 +149,7 @@ impl Serving {
         let is_configured = self.config.position().0.is_some();
         // Other nodes must forward no device to a node that does not belong.
         let belongs = self.acceptance.verdict().opens_ports();
-        !self.withdrawn.is_cancelled() && is_configured && belongs && self.floor.is_passed()
+        !self.withdrawn.is_cancelled() && is_configured && belongs
     }
 
     fn ready_groups(&self) -> PlacementGroups {
@@ -172,8 +170,7 @@ impl Serving {
 
     fn tell_others(&self, in_use: PlacementGroups, is_slow: bool) {
         let ready = self.ready_groups();
-        let is_damaged = self.engine.damage().found().is_some()
-            && self.engine.level().may_store(StoredForm::ComparedReplicas);
+        let is_damaged = self.engine.damage().found().is_some();
         let disk = match *self.engine.disk_state().borrow() {
             _ if is_damaged => Disk::Damaged,
             DiskState::Full => Disk::Full,
@@ -190,9 +187,6 @@ impl Serving {
 
     /// The members that have lost their roles, because they are down for long.
     fn replaced_members(&self) -> Vec<NodeId> {
-        if !self.engine.level().may_store(StoredForm::Placement) {
-            return Vec::new();
-        }
         let layout = self.view.layout();
         let members = layout.permanent_members();
         let replaced = members.filter(|one| !one.is_reachable && one.roles.is_empty());

@@ -70,7 +70,7 @@ impl SilentMembers {
 
 #[cfg(test)]
 mod tests {
-    use tessera_shard::{NodePlacement, Replication};
+    use tessera_shard::NodePlacement;
 
     use super::*;
 
@@ -83,7 +83,7 @@ mod tests {
             is_reachable: answers,
             ..member
         });
-        Layout::new(members.into(), Replication::BySlice)
+        Layout::new(members.into())
     }
 
     #[test]

@@ -145,7 +145,7 @@ pub(super) fn is_dispensable(node: NodeId, layout: &Layout) -> bool {
 
 #[cfg(test)]
 mod tests {
-    use tessera_shard::{NodePlacement, Replication};
+    use tessera_shard::NodePlacement;
 
     use super::DiskSpeed::{Normal, TooSlowToLead, TooSlowToServe};
     use super::*;
@@ -185,10 +185,7 @@ mod tests {
         let with = |change: fn(&mut [NodePlacement; 3])| {
             let mut members = [1, 2, 3].map(NodeId).map(NodePlacement::active);
             change(&mut members);
-            is_dispensable(
-                NodeId(1),
-                &Layout::new(members.into(), Replication::BySlice),
-            )
+            is_dispensable(NodeId(1), &Layout::new(members.into()))
         };
         assert!(with(|members| members[0].may_lead = false));
         assert!(!with(|members| members[1].may_lead = false));

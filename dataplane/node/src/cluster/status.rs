@@ -31,7 +31,7 @@ pub(super) struct MemberReport {
     pub(super) replicas: Vec<ReplicaReport>,
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub(super) relayed: Vec<RelayedMember>,
-    /// `None`: it takes no devices now, or has an older version.
+    /// `None`: it takes no devices now.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub(super) devices_load: Option<f64>,
 }
@@ -55,9 +55,8 @@ impl RelayedMember {
 #[derive(Debug, Clone, Serialize, Deserialize)]
 pub(super) struct ReplicaReport {
     range: Range,
-    /// Where the next range begins. Empty: this is the last one. `None`: the member has an older version.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    end_key: Option<String>,
+    /// Where the next range begins. Empty: this is the last one.
+    end_key: String,
     term: u64,
     committed: u64,
     applied: u64,
@@ -150,7 +149,7 @@ impl ReplicaReport {
         };
         Self {
             range,
-            end_key: Some(encode_hex(shard.end.as_deref().unwrap_or_default())),
+            end_key: encode_hex(shard.end.as_deref().unwrap_or_default()),
             term: shard.term,
             committed: index(shard.committed),
             applied: index(shard.applied),
@@ -194,7 +193,7 @@ fn has_all_leaders(newest: &Newest<'_>) -> bool {
         let led = newest
             .values()
             .filter(|one| one.range.store == store && one.range.leader.is_some());
-        let ends = led.filter_map(|one| Some((&*one.range.first_key, one.end_key.as_deref()?)));
+        let ends = led.map(|one| (&*one.range.first_key, &*one.end_key));
         let (mut ends, mut key) = (ends.collect::<BTreeMap<_, _>>(), "");
         while let Some(end) = ends.remove(key) {
             if end.is_empty() {

@@ -4,7 +4,6 @@ use std::time::Duration;
 
 use tessera_cluster::Membership;
 use tessera_shard::WeakEngine;
-use tessera_tenancy::StoredForm;
 use tokio::time::sleep;
 
 use super::rules::present;
@@ -16,11 +15,8 @@ const PAUSE_PER_MEMBER: Duration = Duration::from_millis(500);
 /// Runs until the engine is closed. A node without a majority appends nothing, so a restored one cannot catch up by waiting.
 pub(super) async fn announce(engine: WeakEngine, membership: Membership) {
     let mut announced = 0;
-    while let Some((appends, level)) = engine
-        .upgrade()
-        .map(|engine| (engine.appends(), engine.level().clone()))
-    {
-        if appends == announced || !level.may_store(StoredForm::GrowingIncarnation) {
+    while let Some(appends) = engine.upgrade().map(|engine| engine.appends()) {
+        if appends == announced {
             sleep(LOOK_EVERY).await;
             continue;
         }

@@ -159,8 +159,8 @@ impl ReportSender {
     }
 }
 
-/// Whether the same batch would be refused again. Other errors can pass: an older control plane without this
-/// route is upgraded, and one that does not accept the signature gets the right key.
+/// Whether the same batch would be refused again. Other errors can pass: a control plane that does not accept
+/// the signature gets the right key.
 fn is_refusal(status: StatusCode) -> bool {
     matches!(
         status,

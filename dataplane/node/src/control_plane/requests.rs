@@ -33,7 +33,7 @@ const POLL_TIMEOUT: Duration = Duration::from_secs(30);
 const RESPONSE_TIMEOUT: Duration = Duration::from_secs(2);
 /// How often a response is sent at most.
 const RESPONSE_ATTEMPTS: usize = 3;
-/// Longest pause after a poll that failed. A control plane of an earlier version refuses every poll.
+/// Longest pause after a poll that failed.
 const RETRY_MAX: Duration = Duration::from_secs(5);
 
 /// Why a poll failed.
@@ -112,7 +112,7 @@ impl<H: RequestHandler> RequestPoller<H> {
         let sent = self
             .control_plane
             .post_signed("/internal/v1/questions", &poll, POLL_TIMEOUT);
-        // Control planes up to 0.3.0 are silent for 20 s, so this is no failure, and no pause follows.
+        // No pause follows, because another control plane may have requests for this node.
         let Ok(response) = tokio::time::timeout(SILENCE_MAX, sent).await else {
             return Ok(Vec::new());
         };

@@ -7,7 +7,7 @@ use futures_util::future::join_all;
 use tessera_cluster::Link;
 use tessera_config::{Admission, Comparison, Config, ConfigVersion, CopyError, Peer, PeerSnapshot};
 use tessera_outage::Outage;
-use tessera_tenancy::{ClusterLevel, NodeId};
+use tessera_tenancy::NodeId;
 use tokio::task::spawn_blocking;
 use tokio::time::{Instant, sleep, timeout};
 use tokio_util::sync::CancellationToken;
@@ -114,9 +114,6 @@ impl ConfigCatchUp {
     }
 
     async fn compare(&self, admission: Admission) -> Result<Comparison, StepError> {
-        if !self.link.level().allows(ClusterLevel::PEER_SNAPSHOTS) {
-            return Ok(Comparison::Current);
-        }
         let layout = self.view.layout();
         let others = layout
             .permanent_members()

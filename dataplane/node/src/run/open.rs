@@ -49,6 +49,9 @@ impl Node {
             incarnation = %identity.incarnation, server_key = ?options.server_key.short_fingerprints(),
             push_key = ?options.push_key.short_fingerprints(), "opening");
         let member = ClusterMember::start(&options.data_dir, options.cluster.as_ref(), &identity)?;
+        if let Some(member) = &member {
+            member.raise_to_floor().await?;
+        }
         let link = member.as_ref().map(|member| &member.link);
         let engine = open_engine(options, damage, identity, &clock, link)?;
         let stores = if let Some(member) = &member {

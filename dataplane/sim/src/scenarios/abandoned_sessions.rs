@@ -4,7 +4,6 @@ use std::ops::RangeInclusive;
 
 use tessera_mqtt::ProtocolVersion::V311;
 use tessera_mqtt::Qos::AtLeastOnce;
-use tessera_tenancy::{ClusterLevel, StoredForm};
 
 use super::*;
 use crate::service::tenants::SPREAD;
@@ -105,27 +104,6 @@ fn they_keep_their_messages_if_the_tenant_drops_the_newest() {
         burst(&mut sensor, "other", 1..=50).await?;
         assert_eq!(queued(tenant, "first").await?, Vec::from_iter(1..=32));
         assert!(queued(tenant, "database").await?.len() < 5);
-        Ok(())
-    });
-}
-
-#[test]
-fn evictions_begin_when_the_level_of_the_cluster_is_raised() {
-    let plan = (0..)
-        .map(|seed| Plan {
-            raises_level_after: Some(SLOW),
-            ..Plan::plain(seed, 1)
-        })
-        .find(|plan| plan.first_level() < StoredForm::DropQueued.level());
-    on_plan(plan.unwrap(), async |nodes| {
-        let tenant = nodes.new_tenant(V311)?;
-        let mut sensor = filled(tenant, "drop_oldest").await?;
-        nodes.world.env.members.raise_level(ClusterLevel::LATEST);
-        sleep(2 * SLOW).await;
-        burst(&mut sensor, "t", 101..=300).await?;
-        sleep(SLOW).await;
-        let kept = queued(tenant, "first").await?.len() as u64;
-        assert!(kept * 1_000 < LIMIT.1, "{kept}");
         Ok(())
     });
 }

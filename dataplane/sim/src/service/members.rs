@@ -108,7 +108,7 @@ impl Members {
         let lists = self.0.lock();
         lists
             .get(&node)
-            .map_or(ClusterLevel::FIRST, |list| list.level)
+            .map_or(ClusterLevel::FLOOR, |list| list.level)
     }
 
     /// A process of the node begins. It does not know yet which replicas it needs.

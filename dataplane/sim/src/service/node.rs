@@ -411,6 +411,7 @@ impl Node {
         options.log_cache_bytes = choices.cache_bytes;
         options.environment = tessera_shard::Environment {
             workers: Workers::Tasks,
+            asserts_invariants: true,
             disk: Some(self.disk.begin_life()),
             random: Some(self.rng(env, life, 0).into_random()),
         };

@@ -4,7 +4,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use tessera_frontend::{Frontend, ServedSlots, Stores};
-use tessera_shard::{DiskState, Engine, Layout, PlacementState, Replication};
+use tessera_shard::{DiskState, Engine, Layout, PlacementState};
 use tessera_tenancy::{NodeId, TenantId};
 use tokio::sync::watch;
 use tokio::time::sleep;
@@ -40,7 +40,7 @@ impl View {
                 let placements = env.members.gossip(node, |a, b| env.is_linked(a, b));
                 let is_new = layout.borrow().placements() != placements;
                 if is_new {
-                    layout.send_replace(Arc::new(Layout::new(placements, Replication::BySlice)));
+                    layout.send_replace(Arc::new(Layout::new(placements)));
                 }
                 level.raise(env.members.level(node));
                 sleep(GOSSIP_EVERY).await;

@@ -12,13 +12,6 @@ use crate::rng::Rng;
 
 use crate::service::topology::{Size, Topology};
 
-/// The level of the last release, and those at which `--cluster-level-max` can hold the data of older ones.
-const RELEASED_LEVELS: [ClusterLevel; 4] = [
-    ClusterLevel(3),
-    ClusterLevel(4),
-    ClusterLevel(5),
-    ClusterLevel(6),
-];
 /// The longest cut that ends. It outlasts every lease, and the time for which a caller waits for a store.
 pub(crate) const CUT_MS_MAX: u64 = 12_000;
 /// In a healthy cluster, a request may take as long as so many commits. It needs several, and waits for those of the
@@ -78,13 +71,13 @@ impl Fault {
     }
 }
 
-/// How many of a thousand clusters have ephemeral nodes, if their level allows it.
+/// How many of a thousand clusters have ephemeral nodes.
 const EPHEMERAL_PER_MILLE: u64 = 400;
 
 /// How many of a thousand runs have nodes that reassign slots.
 const REASSIGNING_PER_MILLE: u64 = 40;
 
-/// How many of a thousand runs have a spread tenant, if their level allows it.
+/// How many of a thousand runs have a spread tenant.
 const SPREAD_PER_MILLE: u64 = 300;
 
 /// How many of a thousand runs have idle tenants.
@@ -118,7 +111,7 @@ pub(crate) struct Plan {
     pub(crate) topology: Topology,
     /// Whether the nodes move ranges as their layout wants. Otherwise each has a replica of every shard.
     pub(crate) is_placed: bool,
-    /// If the cluster begins at a released level: how long clients work before it is raised. No fault comes earlier.
+    /// If the cluster begins at the level of the last release: how long clients work before it is raised. No fault comes earlier.
     pub(crate) raises_level_after: Option<Duration>,
     /// Whether the tenants have an event log, so that the promise of presence is checked.
     pub(crate) has_event_log: bool,
@@ -176,21 +169,17 @@ impl Plan {
             let nodes = &plan.topology.0;
             plan.wrong_clocks = vec![nodes[rng.index(nodes.len())].id];
         }
-        // Connections from before the level is raised would not be logged.
-        plan.has_event_log = plan.raises_level_after.is_none() && rng.chance(500);
-        if plan.is_cluster() && plan.raises_level_after.is_none() && rng.chance(EPHEMERAL_PER_MILLE)
-        {
+        plan.has_event_log = rng.chance(500);
+        if plan.is_cluster() && rng.chance(EPHEMERAL_PER_MILLE) {
             plan.topology.add_ephemeral(rng);
         }
         plan.has_idle_tenants = Rng::of_part(seed, 900).chance(IDLE_TENANTS_PER_MILLE);
-        plan.has_spread_tenant = plan.raises_level_after.is_none() && rng.chance(SPREAD_PER_MILLE);
-        if plan.raises_level_after.is_none() {
-            if initial >= NODES_PER_SLICE as u64 && rng.chance(DEDICATED_PER_MILLE) {
-                plan.topology.add_dedicated(rng);
-            }
-            let founders = plan.founders();
-            plan.topology.use_remote_stores(&founders);
+        plan.has_spread_tenant = rng.chance(SPREAD_PER_MILLE);
+        if initial >= NODES_PER_SLICE as u64 && rng.chance(DEDICATED_PER_MILLE) {
+            plan.topology.add_dedicated(rng);
         }
+        let founders = plan.founders();
+        plan.topology.use_remote_stores(&founders);
         plan
     }
 
@@ -327,7 +316,7 @@ impl Plan {
     /// The level at which the cluster begins.
     pub(crate) fn first_level(&self) -> ClusterLevel {
         match self.raises_level_after {
-            Some(_) => Rng::of_part(self.seed, 14).pick(&RELEASED_LEVELS),
+            Some(_) => ClusterLevel::FLOOR,
             None => ClusterLevel::LATEST,
         }
     }

@@ -14,7 +14,7 @@ use tessera_store_base::NodeSession;
 /// How long a node may route and write after it has sent a renewal that was granted.
 pub(crate) const LEASE: Duration = Duration::from_millis(800);
 /// How long it then counts as in contact with the leader: it is ready, and admits devices. Longer than an election, so that a
-/// leader's failure disconnects nobody elsewhere. Nodes below cluster level 6 also route and write for so long.
+/// leader's failure disconnects nobody elsewhere.
 pub(crate) const CONTACT: Duration = Duration::from_secs(3);
 
 /// When a leader ends the session of a node that is reported as gone. The margin is for clocks that run at different speeds.

@@ -8,6 +8,7 @@ mod ended;
 mod erase;
 mod insert;
 mod integration;
+mod invariants;
 mod load;
 mod log_rows;
 mod managed;
@@ -65,6 +66,7 @@ pub(crate) struct Machine {
     full_scan_due: Arc<AtomicBool>,
     /// The readers of partitions are woken by notices, so commits must not wake them too.
     are_partitions_remote: bool,
+    asserts_invariants: bool,
     incidents: Arc<Incidents>,
     pending: Mutex<Pending>,
 }
@@ -129,6 +131,7 @@ impl Machine {
             logs_due,
             full_scan_due,
             are_partitions_remote: false,
+            asserts_invariants: false,
             incidents: Arc::default(),
             pending: Mutex::default(),
         }
@@ -136,6 +139,11 @@ impl Machine {
 
     pub(crate) const fn with_remote_partitions(mut self, are_remote: bool) -> Self {
         self.are_partitions_remote = are_remote;
+        self
+    }
+
+    pub(crate) const fn asserting_invariants(mut self, asserts: bool) -> Self {
+        self.asserts_invariants = asserts;
         self
     }
 
@@ -188,6 +196,9 @@ impl StateMachine for Machine {
             return Ok(Reply::Malformed.encode());
         };
         let (reply, effects) = apply_command(cx, rows, tenant, &command)?;
+        if self.asserts_invariants {
+            invariants::assert_invariants(rows, tenant)?;
+        }
         if !only_passes_messages(&command, &effects) {
             self.pending.lock().concerns_all_nodes = true;
         }

@@ -64,7 +64,8 @@ pub struct SessionsCheck {
     /// The sum of the hashes of the wills that have a time, minus those of the rows that find them by it.
     wills: u64,
     payloads: PayloadsCheck,
-    needs_level_5: bool,
+    /// The tenant's own row allows rows of integrations.
+    has_had_integrations: bool,
     is_for_conversion: bool,
 }
 
@@ -108,21 +109,11 @@ impl SessionsCheck {
         }
     }
 
-    /// Whether the pages so far have a large payload.
-    pub const fn has_large_payloads(&self) -> bool {
-        self.payloads.has_rows()
-    }
-
-    /// Whether the pages so far have a row that nodes below level 5 cannot read.
-    pub const fn needs_level_5(&self) -> bool {
-        self.needs_level_5
-    }
-
     fn add_row(&mut self, row: Row<'_>, value: &[u8]) -> Option<()> {
         match row {
             Row::Tenant => {
                 let row = TenantRow::decode(value)?;
-                self.needs_level_5 |= row.needs_level_5();
+                self.has_had_integrations = row.has_had_integrations;
                 check_tenant(&row)
             }
             Row::Session { .. } => check_session(&SessionRow::decode(value)?),
@@ -137,10 +128,10 @@ impl SessionsCheck {
             Row::Transfer { .. } => TransferRow::decode(value).map(drop),
             Row::Review(_) => Some(()),
             Row::Integration(_) => IntegrationRow::decode(value)
-                .filter(|_| self.needs_level_5)
+                .filter(|_| self.has_had_integrations)
                 .map(drop),
             Row::Managed { .. } => ManagedRow::decode(value)
-                .filter(|_| self.needs_level_5)
+                .filter(|_| self.has_had_integrations)
                 .map(drop),
             Row::Due { .. } | Row::Online { .. } if value.is_empty() => Some(()),
             Row::Due { .. } => decode_position(value).map(drop),
@@ -165,7 +156,6 @@ impl SessionsCheck {
                 Some(())
             }
             Row::Will { client, .. } => {
-                self.needs_level_5 = true;
                 let will = WillRow::decode(value)?;
                 check_will(client, &will)?;
                 let due = will
@@ -231,7 +221,7 @@ fn check_counters(counters: &[u64]) -> Option<()> {
         .then_some(())
 }
 
-/// What a row becomes in a backup that nodes below level 6 can load. It has no wills.
+/// What a row becomes in a backup. Wills stay, or a retained `online` would stay for a device that does not return.
 pub(crate) fn to_backup(key: &[u8], value: &[u8]) -> Result<Option<OwnedRow>, RowError> {
     if is_payload_key(key) {
         return Ok(Some((key.to_vec(), value.to_vec())));
@@ -241,9 +231,7 @@ pub(crate) fn to_backup(key: &[u8], value: &[u8]) -> Result<Option<OwnedRow>, Ro
     }
     let (tenant, row) = Row::parse(key).ok_or_else(|| RowError::undecodable("key"))?;
     let converted = match row {
-        Row::Will { .. } | Row::WillDue { .. } | Row::Registration { .. } | Row::TransferPause => {
-            return Ok(None);
-        }
+        Row::Registration { .. } | Row::TransferPause => return Ok(None),
         // The publisher's own partition may be frozen earlier. Its session would then use these numbers again.
         Row::Publisher {
             client,
@@ -272,30 +260,18 @@ pub(crate) fn to_backup(key: &[u8], value: &[u8]) -> Result<Option<OwnedRow>, Ro
         | Row::Review(_)
         | Row::Integration(_)
         | Row::Managed { .. }
+        | Row::Will { .. }
+        | Row::WillDue { .. }
         | Row::Transfer { .. } => Some((row, value.to_vec())),
     };
     let (row, value) = converted.ok_or_else(|| RowError::undecodable("row of a session"))?;
     Ok(Some((row.key(tenant), value)))
 }
 
-/// The same with the wills. Without them, a retained `online` would stay for a device that does not return.
-pub(crate) fn to_backup_with_wills(key: &[u8], value: &[u8]) -> Result<Option<OwnedRow>, RowError> {
-    match Row::parse(key).filter(|_| !is_payload_key(key)) {
-        Some((_, Row::Will { .. } | Row::WillDue { .. })) => {
-            Ok(Some((key.to_vec(), value.to_vec())))
-        }
-        Some(_) | None => to_backup(key, value),
-    }
-}
-
-/// What a row becomes in the export for a conversion. Wills and events stay, and so do the records of who has got them.
+/// What a row becomes in the export for a conversion. Events stay too, and the records of who has got them and the wills.
 pub(crate) fn to_conversion(key: &[u8], value: &[u8]) -> Result<Option<OwnedRow>, RowError> {
     let row = Row::parse(key).map(|(_, row)| row);
-    let is_kept = is_log_key(key)
-        || matches!(
-            row,
-            Some(Row::Will { .. } | Row::WillDue { .. } | Row::Publisher { .. })
-        );
+    let is_kept = is_log_key(key) || matches!(row, Some(Row::Publisher { .. }));
     match is_kept {
         true => Ok(Some((key.to_vec(), value.to_vec()))),
         false => to_backup(key, value),

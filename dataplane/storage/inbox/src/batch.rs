@@ -33,7 +33,6 @@ const FLAG_QOS: u8 = 0b0000_0011;
 const FLAG_RETAIN: u8 = 0b0000_0100;
 const FLAG_IDS: u8 = 0b0000_1000;
 const FLAG_SHARE: u8 = 0b0001_0000;
-/// Needs [`StoredForm::Fences`](tessera_tenancy::StoredForm::Fences).
 const FLAG_WILL: u8 = 0b0010_0000;
 
 /// How a queued message is delivered.

@@ -40,7 +40,7 @@ pub(crate) const REMOVED_ROWS_MAX: usize = 400;
 pub(crate) const ACKNOWLEDGED_SESSIONS_MAX: usize = 64;
 
 /// Steps of one session's QoS 2 handshakes that share a command.
-pub(crate) const QOS2_STEPS_MAX: usize = 32;
+pub const QOS2_STEPS_MAX: usize = 32;
 
 /// Messages that one command moves from one queue to another. Each touches up to two batches and a
 /// mark. The command ends after the batch that reaches this number.
@@ -67,8 +67,7 @@ pub(crate) const SPAN_MAX: u64 = 65_535;
 pub(crate) const SENT_UNKNOWN: u64 = u64::MAX;
 
 /// The same, but from the first one that the client has not acknowledged, which may have been dropped. So the span does not move
-/// along with the dropped messages, each of which would need a mark. It needs
-/// [`StoredForm::Qos2`](tessera_tenancy::StoredForm::Qos2).
+/// along with the dropped messages, each of which would need a mark.
 pub(crate) const SENT_WITHIN_SPAN: u64 = u64::MAX - 1;
 
 /// Stored wills of one client: one of the present connection, the others still to be published.

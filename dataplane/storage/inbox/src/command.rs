@@ -45,8 +45,7 @@ pub(crate) struct Fence<'a> {
 pub(crate) enum Command<'a> {
     /// A connection becomes the owner of a stored session, or a new session is made.
     Attach(Attach<'a>),
-    /// The same for an inner connection, which takes no place from devices. Needs
-    /// [`StoredForm::HttpSessions`](tessera_tenancy::StoredForm::HttpSessions).
+    /// The same for an inner connection, which takes no place from devices.
     AttachHttp(Attach<'a>),
     /// Makes a stored session for a connection with a transient one. It ends with the connection.
     /// Needed to join a shared subscription that has a queue.
@@ -70,8 +69,7 @@ pub(crate) enum Command<'a> {
     /// Ends a session that has expired. For an offline session: continues to return messages to
     /// shared queues.
     Expire { client: &'a [u8] },
-    /// Stops the clock by which the tenant's sessions expire. Needs
-    /// [`StoredForm::PausedExpiry`](tessera_tenancy::StoredForm::PausedExpiry).
+    /// Stops the clock by which the tenant's sessions expire.
     PauseExpiry,
     /// Lets that clock run on. Needs the same level.
     ResumeExpiry,
@@ -98,8 +96,7 @@ pub(crate) enum Command<'a> {
     },
     /// Puts a message into queues.
     Insert(Insert<'a>),
-    /// The same for messages that came together. Origins need
-    /// [`StoredForm::Qos2`](tessera_tenancy::StoredForm::Qos2).
+    /// The same for messages that came together.
     InsertAll(Vec<Insert<'a>>),
     /// Stores a part of a large payload.
     PutPart(Part<'a>),
@@ -111,13 +108,11 @@ pub(crate) enum Command<'a> {
     /// some of the messages to the next one.
     Acknowledge { fence: Fence<'a>, below: u64 },
     /// The same, but a message keeps its mark while it is in the queue. Otherwise an owner that attaches between two steps
-    /// would send a QoS 2 message again. Needs [`ClusterLevel::KEPT_MARKS`](tessera_tenancy::ClusterLevel::KEPT_MARKS).
+    /// would send a QoS 2 message again.
     AcknowledgeKeepingMarks(Acknowledged<'a>),
-    /// The same for several sessions, but it removes no marks. Needs
-    /// [`StoredForm::AcknowledgeAll`](tessera_tenancy::StoredForm::AcknowledgeAll).
+    /// The same for several sessions, but it removes no marks.
     AcknowledgeAll(Vec<Acknowledged<'a>>),
-    /// Drops some of the oldest messages of a queue. Needs
-    /// [`StoredForm::DropQueued`](tessera_tenancy::StoredForm::DropQueued).
+    /// Drops some of the oldest messages of a queue.
     DropQueued(DropQueued<'a>),
     /// PUBREC or PUBCOMP arrived for one message.
     Mark {
@@ -136,7 +131,7 @@ pub(crate) enum Command<'a> {
     /// PUBREL arrived: the packet identifier is free again.
     PublishReleased { fence: Fence<'a>, id: u16 },
     /// Several commands of one of these kinds, which are applied in order: [`Self::Publishing`], [`Self::PublishReceived`],
-    /// [`Self::PublishReleased`] and [`Self::Mark`]. Needs [`StoredForm::Qos2`](tessera_tenancy::StoredForm::Qos2).
+    /// [`Self::PublishReleased`] and [`Self::Mark`].
     Qos2Steps(Vec<Self>),
     /// The connection of a transient session has ended: decides about its will.
     EndWill {
@@ -211,8 +206,7 @@ pub(crate) struct StoreSession<'a> {
     pub(crate) registration: Option<u64>,
 }
 
-/// A QoS 2 PUBLISH of the client. Commands with it need
-/// [`StoredForm::Qos2`](tessera_tenancy::StoredForm::Qos2).
+/// A QoS 2 PUBLISH of the client.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) struct Qos2Packet<'a> {
     pub(crate) fence: Fence<'a>,

@@ -1,7 +1,7 @@
 //! The rows of integrations, and how their backlog is read from them.
 //!
 //! A session or a shared queue is **managed** if it has a [`ManagedRow`]. Its name alone decides nothing in a command, because
-//! a node below level 5 lets any client use such a name.
+//! the data of 0.3.0 may have any client with such a name.
 //!
 //! An overflow may drop messages that a consumer has in flight and still delivers. So what leaves a consumer's queue
 //! unacknowledged counts as dropped only until its owner **settles** these numbers, and says how many of them it has not sent.

@@ -37,7 +37,6 @@
 //! - `eviction`, `service/queues/evict.rs`: which queues give way when their tenant's storage is full.
 //! - `backup`: what the rows become in a backup, and [`SessionsCheck`] before they are loaded.
 //!   [`Division`]: how a spread tenant gets those of an ordinary one.
-//! - `held_level`: what differs while the cluster is held below level 5.
 //! - [`Nodes`]: the other nodes of a cluster. `registration`: which node has the connection of a
 //!   client.
 //!
@@ -127,7 +126,6 @@ mod full_scan;
 #[cfg(any(test, feature = "fuzzing"))]
 pub mod fuzzing;
 mod handoff;
-mod held_level;
 mod incidents;
 mod integration;
 mod keys;
@@ -158,7 +156,7 @@ mod will;
 
 pub use attached::{Attached, SessionRef};
 pub use backup::{BadSessions, SessionsCheck, with_times_shifted, with_wills_shifted};
-pub use bounds::SUBSCRIPTIONS_MAX;
+pub use bounds::{QOS2_STEPS_MAX, SUBSCRIPTIONS_MAX};
 pub use clients::{StoredClient, StoredPresence};
 pub use division::{DividedPage, Division};
 pub use error::{AttachError, InsertError, SessionError};
@@ -181,7 +179,7 @@ pub use reservation::Reservation;
 pub use routes_walk::{RoutesCursor, SessionRoutes};
 pub use service::{
     Backups, Clients, Dropped, EndedSessions, EventLogs, Inbox, Integrations, LiveOutcome,
-    LockOuts, PendingDisconnect, Queues, ShareMembers, Shares, Upkeep, Wills,
+    LockOuts, PendingDisconnect, Queues, Shares, TenantFacts, Upkeep, Wills,
 };
 pub use session::{
     AttachRequest, EXPIRY_NEVER, EndedSession, Expired, FormerOwner, Intent, LiveGrant,

@@ -63,21 +63,21 @@ pub(crate) enum Lookup<'a> {
         id_len_max: u16,
         clients_max: usize,
     },
-    /// The first step of a [`QueueWalk`]. It needs level 6, unless `payload` is [`LISTED`].
+    /// The first step of a [`QueueWalk`].
     QueueWalk {
         client: &'a [u8],
         page: (u64, usize),
         now_ms: u64,
         payload: Range<usize>,
     },
-    /// The first step of a [`QueueSearch`]. It needs level 6.
+    /// The first step of a [`QueueSearch`].
     QueueSearch {
         after: Option<&'a [u8]>,
         left: (usize, usize),
     },
     /// A [`RoutesStep`].
     Routes(RoutesCursor),
-    /// A [`StoredIntegration`]. It needs level 5.
+    /// A [`StoredIntegration`].
     Integration(ObjectId),
 }
 

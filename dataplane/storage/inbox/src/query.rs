@@ -70,10 +70,6 @@ pub(crate) fn expiry_clock(
     tenant: TenantId,
 ) -> Result<Option<ExpiryClock>, RowError> {
     let key = Row::Tenant.key(tenant);
-    // An older node leaves this row out of its response to a query. No clock has paused while there is such a node.
-    if !rows.covers(&key) {
-        return Ok(None);
-    }
     let Some(value) = rows.get(&key)? else {
         return Ok(None);
     };

@@ -33,7 +33,7 @@ pub struct InsertRequest {
     pub now_ms: u64,
     /// Who published it. Before it is delivered, the policy is checked again.
     pub writer: PrincipalId,
-    /// The text of its [stamp](tessera_tenancy::integration::Stamp), if an integration gets it. This needs level 5.
+    /// The text of its [stamp](tessera_tenancy::integration::Stamp), if an integration gets it.
     pub stamp: Option<Box<[u8]>>,
     /// The limits of each queue.
     pub bounds: QueueBounds,

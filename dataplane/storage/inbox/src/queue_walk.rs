@@ -18,7 +18,7 @@ const STEP: FetchBounds = FetchBounds {
 };
 /// Steps for one page. Large and expired messages can use them up before the page is full.
 const STEPS_MAX: usize = 32;
-/// The bytes of each payload that a list has. Nodes below level 6 read no others.
+/// The bytes of each payload that a list has.
 pub(crate) const LISTED: Range<usize> = 0..LISTED_PAYLOAD_BYTES_MAX;
 
 /// Some messages of a queue.

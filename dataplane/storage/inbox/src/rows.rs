@@ -34,7 +34,7 @@ pub(crate) struct TenantRow {
     pub(crate) has_log: bool,
     /// The clock by which its sessions expire.
     pub(crate) expiry_clock: ExpiryClock,
-    /// How many of `sessions` belong to inner connections. It is too low until those from before level 5 have ended.
+    /// How many of `sessions` belong to inner connections. It is too low until those that 0.3.0 began have ended.
     pub(crate) http_sessions: u64,
     /// The same for `registrations`.
     pub(crate) http_registrations: u64,
@@ -43,11 +43,6 @@ pub(crate) struct TenantRow {
 }
 
 impl TenantRow {
-    /// Whether it is stored with fields that nodes below level 5 cannot read.
-    pub(crate) fn needs_level_5(&self) -> bool {
-        self.expiry_clock.has_ever_paused() || self.stores_http_counts()
-    }
-
     const fn stores_http_counts(&self) -> bool {
         self.http_sessions > 0 || self.http_registrations > 0 || self.has_had_integrations
     }
@@ -60,7 +55,7 @@ impl TenantRow {
         row.varint(self.queue_messages).varint(self.queue_bytes);
         row.varint(self.last_incarnation).varint(self.block_index);
         row.varint(u64::from(self.block_chunk));
-        let has_clock = self.needs_level_5();
+        let has_clock = self.expiry_clock.has_ever_paused() || self.stores_http_counts();
         if self.is_erased || self.registrations > 0 || self.has_log || has_clock {
             row.flag(self.is_erased);
         }

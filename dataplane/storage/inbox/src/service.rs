@@ -33,9 +33,8 @@ use futures_util::future::try_join_all;
 use parking_lot::Mutex;
 use tessera_mqtt::{ClientId, Message};
 use tessera_shard::{
-    ChangeError, DiskState, Engine, Freshness, KnownLevel, Layout, OpenError, PlacementGroups,
-    Proposal, ProposeError, Query, ReadError, RowError, Rows, Shard, ShardId, ShardStatus, Store,
-    StoreKind,
+    ChangeError, DiskState, Engine, Freshness, Layout, OpenError, PlacementGroups, Proposal,
+    ProposeError, Query, ReadError, RowError, Rows, Shard, ShardId, ShardStatus, Store, StoreKind,
 };
 use tessera_store_base::fences::Fences;
 use tessera_store_base::payloads::Payloads;
@@ -74,7 +73,7 @@ pub use integrations::Integrations;
 pub use lock_out::LockOuts;
 pub use queues::{Dropped, Queues};
 pub use shares::Shares;
-pub use upkeep::{ShareMembers, Upkeep};
+pub use upkeep::{TenantFacts, Upkeep};
 pub use wills::Wills;
 
 /// How old the principal of a session may be on a node without a replica. It changes only with a new session.
@@ -103,11 +102,9 @@ struct Inner {
     fences: Fences,
     recent: RecentRows<Machine>,
     figures: PartitionFigures<Machine, TenantFigures>,
-    share_members: OnceLock<Box<dyn ShareMembers>>,
     directories: Arc<Directories>,
     payloads: Payloads<Machine>,
     bounds_of: OnceLock<Box<dyn Fn(TenantId) -> TenantBounds + Send + Sync>>,
-    is_locked_out: OnceLock<Box<dyn Fn(TenantId) -> bool + Send + Sync>>,
     incidents: Arc<Incidents>,
     owners: Arc<Owners>,
     /// Members of shared subscriptions that are connected here.
@@ -155,8 +152,11 @@ impl Inbox {
             incidents: Arc::new(Incidents::since(engine.time_ms())),
             ..Memory::default()
         };
-        let store =
-            engine.open_or_join_store(StoreKind::Inbox, ranges, memory.maker(nodes.is_some()));
+        let store = engine.open_or_join_store(
+            StoreKind::Inbox,
+            ranges,
+            memory.maker(engine, nodes.is_some()),
+        );
         Ok(Self::new(engine, store.await?, memory, nodes))
     }
 
@@ -177,11 +177,9 @@ impl Inbox {
             fences: Fences::new(store.clone()),
             recent: RecentRows::new(store.clone()),
             figures: PartitionFigures::new(store.clone()),
-            share_members: OnceLock::new(),
             directories: memory.directories,
             store,
             bounds_of: OnceLock::new(),
-            is_locked_out: OnceLock::new(),
             incidents: memory.incidents,
             owners: memory.owners,
             shared_members: memory.shared_members,
@@ -458,10 +456,6 @@ impl Inbox {
         }
     }
 
-    fn level(&self) -> &KnownLevel {
-        self.inner.store.level()
-    }
-
     /// All keys of a tenant or a partition are in one shard: shards are split between these.
     fn shard(&self, tenant: TenantId) -> Shard<Machine> {
         self.inner.store.shard_for(tenant, &[])
@@ -567,12 +561,14 @@ struct Memory {
 impl Memory {
     fn maker(
         &self,
+        engine: &Engine,
         are_partitions_remote: bool,
     ) -> impl Fn(ShardId) -> Machine + Send + Sync + use<> {
         let (owners, shared_members) = (Arc::clone(&self.owners), Arc::clone(&self.shared_members));
         let dues = [&self.due, &self.wills_due, &self.ended, &self.logs_due].map(Arc::clone);
         let full_scan_due = Arc::clone(&self.full_scan_due);
         let incidents = Arc::clone(&self.incidents);
+        let asserts_invariants = engine.asserts_invariants();
         move |_shard| {
             Machine::new(
                 Arc::clone(&owners),
@@ -581,6 +577,7 @@ impl Memory {
                 Arc::clone(&full_scan_due),
             )
             .with_remote_partitions(are_partitions_remote)
+            .asserting_invariants(asserts_invariants)
             .reporting_to(Arc::clone(&incidents))
         }
     }

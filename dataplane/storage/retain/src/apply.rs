@@ -1,6 +1,7 @@
 //! Applies committed commands to rows. The result depends only on the command, the rows and the
 //! group's time.
 
+mod invariants;
 mod publishers;
 
 use std::collections::BTreeMap;
@@ -33,6 +34,7 @@ const FIGURES_FORM: u8 = 1;
 #[derive(Debug)]
 pub(crate) struct Machine {
     due: Arc<DueTenants>,
+    asserts_invariants: bool,
     /// When something of a tenant expires, from commands since the last commit. It is announced
     /// after the commit, when readers can see the rows.
     pending: Mutex<BTreeMap<TenantId, u64>>,
@@ -40,9 +42,10 @@ pub(crate) struct Machine {
 
 impl Machine {
     /// The machine notes here when something expires.
-    pub(crate) fn new(due: Arc<DueTenants>) -> Self {
+    pub(crate) fn new(due: Arc<DueTenants>, asserts_invariants: bool) -> Self {
         Self {
             due,
+            asserts_invariants,
             pending: Mutex::default(),
         }
     }
@@ -63,6 +66,10 @@ impl StateMachine for Machine {
             return Ok(Reply::Malformed.encode());
         };
         let (reply, due_ms) = apply_command(cx, rows, tenant, &command)?;
+        // A tenant is erased in steps, and its figures go last.
+        if self.asserts_invariants && command != Command::Erase {
+            invariants::assert_invariants(rows, tenant)?;
+        }
         if let Some(due_ms) = due_ms {
             let mut pending = self.pending.lock();
             let first = pending.entry(tenant).or_insert(due_ms);

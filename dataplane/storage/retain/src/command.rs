@@ -58,15 +58,13 @@ pub(crate) enum Command<'a> {
         path: &'a [u8],
         origin: Option<Origin<'a>>,
     },
-    /// The same, unless the topic's message is of another writer. Needs
-    /// [`StoredForm::PurgedRetained`](tessera_tenancy::StoredForm::PurgedRetained).
+    /// The same, unless the topic's message is of another writer.
     ClearWrittenBy { path: &'a [u8], writer: PrincipalId },
     /// Removes some messages that have expired by the group's time, and parts of a payload that no message needs.
     Expire,
     /// Removes some rows of a deleted tenant.
     Erase,
-    /// A put of messages that expire, with the Unix time in milliseconds at which it was sent. Needs
-    /// [`StoredForm::Fences`](tessera_tenancy::StoredForm::Fences).
+    /// A put of messages that expire, with the Unix time in milliseconds at which it was sent.
     Timed { sent_at_ms: u64, put: Box<Self> },
 }
 

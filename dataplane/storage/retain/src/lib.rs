@@ -7,7 +7,6 @@
 //! - `keys`, `path`: keys of rows, and how a topic becomes one, with tables. `body`: a stored
 //!   message. `publisher`: which QoS 2 publishes were applied.
 //! - `command`: what the log carries. `apply`: what each command does.
-//! - `held_level`: the older commands of a cluster that is held below level 5.
 //! - `seek`: which topics a filter can match, in sorted order. `search`: reads them in steps.
 //!   `query`: short reads.
 //!
@@ -44,7 +43,6 @@ mod command;
 mod error;
 #[cfg(any(test, feature = "fuzzing"))]
 pub mod fuzzing;
-mod held_level;
 mod keys;
 mod levels;
 mod lookup;

@@ -35,8 +35,7 @@ pub(crate) struct Origin<'a> {
     pub(crate) number: u64,
     /// Publishes with a smaller number will not be sent again.
     pub(crate) floor: u64,
-    /// How many publishers may be counted. `None`: this one is kept for days, and not counted. `Some` needs
-    /// [`StoredForm::CountedPublishers`](tessera_tenancy::StoredForm::CountedPublishers).
+    /// How many publishers may be counted. `None`: this one is kept for days, and not counted.
     pub(crate) counted_max: Option<u64>,
 }
 

@@ -27,7 +27,6 @@ use crate::apply::Machine;
 use crate::body::{DAMAGED, decode_value, encode_body, encode_large_body};
 use crate::command::{Command, PUT_PART_PREFIX, Reply};
 use crate::error::PutError;
-use crate::held_level;
 use crate::keys::Row;
 use crate::lookup::Lookup;
 use crate::message::{MatchCursor, Matches, PutOutcome, PutRequest, RetainBounds, TenantFigures};
@@ -59,7 +58,7 @@ impl Retain {
     /// the ranges that [`Engine::init_store`] made.
     pub async fn open(engine: &Engine, ranges: usize) -> Result<Self, OpenError> {
         let due = Arc::new(DueTenants::default());
-        let store = engine.open_or_join_store(StoreKind::Retain, ranges, maker(&due));
+        let store = engine.open_or_join_store(StoreKind::Retain, ranges, maker(engine, &due));
         Ok(Self::new(engine, store.await?, due))
     }
 
@@ -69,7 +68,7 @@ impl Retain {
         layout: watch::Receiver<Arc<Layout>>,
     ) -> Result<Self, OpenError> {
         let due = Arc::new(DueTenants::default());
-        let store = engine.open_remote_store(StoreKind::Retain, maker(&due), layout, None);
+        let store = engine.open_remote_store(StoreKind::Retain, maker(engine, &due), layout, None);
         Ok(Self::new(engine, store.await?, due))
     }
 
@@ -173,8 +172,7 @@ impl Retain {
         }
     }
 
-    /// Clears a topic, unless another writer has replaced its message. Needs
-    /// [`StoredForm::PurgedRetained`](tessera_tenancy::StoredForm::PurgedRetained).
+    /// Clears a topic, unless another writer has replaced its message.
     pub async fn clear_written_by(
         &self,
         tenant: TenantId,
@@ -317,14 +315,13 @@ impl Retain {
         let expiring = requests.iter().filter(|request| {
             request.message.expiry_seconds.is_some() && !request.message.payload.is_empty()
         });
-        let mut command = match expiring.filter_map(|request| request.sent_at_ms).min() {
+        let command = match expiring.filter_map(|request| request.sent_at_ms).min() {
             Some(sent_at_ms) => {
                 let put = Box::new(command);
                 Command::Timed { sent_at_ms, put }
             }
             None => command,
         };
-        held_level::make_storable(self.store.level(), &mut command);
         self.fences.submit(tenant, (&command).into())
     }
 
@@ -466,9 +463,12 @@ impl Submitted {
     }
 }
 
-fn maker(due: &Arc<DueTenants>) -> impl Fn(ShardId) -> Machine + Send + Sync + 'static {
-    let due = Arc::clone(due);
-    move |_shard| Machine::new(Arc::clone(&due))
+fn maker(
+    engine: &Engine,
+    due: &Arc<DueTenants>,
+) -> impl Fn(ShardId) -> Machine + Send + Sync + use<> {
+    let (due, asserts_invariants) = (Arc::clone(due), engine.asserts_invariants());
+    move |_shard| Machine::new(Arc::clone(&due), asserts_invariants)
 }
 
 impl fmt::Debug for Retain {

@@ -111,7 +111,6 @@ impl Engine {
             link,
             gauge,
             figures: Figures::default(),
-            // Batches of an older format have generation 0.
             generations: Arc::new(AtomicU64::new(1)),
             is_placed: Arc::default(),
             spread: Arc::default(),
@@ -375,6 +374,11 @@ impl Engine {
     /// The level of the cluster, as far as this node has heard.
     pub fn level(&self) -> &KnownLevel {
         &self.0.setup.options.level
+    }
+
+    /// See [`Environment::asserts_invariants`](crate::Environment::asserts_invariants).
+    pub fn asserts_invariants(&self) -> bool {
+        self.0.setup.options.environment.asserts_invariants
     }
 
     /// The id of this node.

@@ -31,21 +31,11 @@ use crate::range::slots::{SLOTS, Slot, Slots};
 /// For each role, all nodes that take it, the most wanted first.
 type Rankings = [Vec<NodeId>; Role::ALL.len()];
 
-/// Which nodes have a replica of a range.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub enum Replication {
-    /// All of them.
-    Everywhere,
-    /// Those that have a role for its slice.
-    BySlice,
-}
-
 /// Says for each group which nodes serve its devices, and which have its replicas. It is computed from the list of
 /// members.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Layout {
     placements: Vec<NodePlacement>,
-    replication: Replication,
     slots_per_slice: usize,
     /// For each role and slice, all nodes that take the role. The first three should have it.
     rankings: [Vec<Vec<NodeId>>; Role::ALL.len()],
@@ -57,7 +47,7 @@ pub struct Layout {
 
 impl Layout {
     /// `placements` are all nodes of the cluster.
-    pub fn new(placements: Vec<NodePlacement>, replication: Replication) -> Self {
+    pub fn new(placements: Vec<NodePlacement>) -> Self {
         let common = || placements.iter().filter(|one| one.dedicated_to.is_none());
         let slices = match common().filter(|one| one.is_permanent_member()).count() {
             0..=NODES_PER_SLICE => 1,
@@ -72,7 +62,6 @@ impl Layout {
         });
         let mut layout = Self {
             placements,
-            replication,
             slots_per_slice: SLOTS / slices,
             rankings,
             reassigned: BTreeMap::new(),
@@ -204,11 +193,7 @@ impl Layout {
 
     /// The nodes that should serve the devices of a group, besides the ephemeral ones.
     pub fn wanted_servers(&self, group: impl Into<PlacementGroup>) -> &[NodeId] {
-        let group = group.into();
-        match self.replication {
-            Replication::Everywhere => self.ranking(Role::Devices, group),
-            Replication::BySlice => self.chosen(Role::Devices, group),
-        }
+        self.chosen(Role::Devices, group.into())
     }
 
     /// Whether a node should have the replicas of a group. One role is enough for those of all stores that it
@@ -216,15 +201,10 @@ impl Layout {
     pub fn should_have(&self, placement: &NodePlacement, group: impl Into<PlacementGroup>) -> bool {
         let group = group.into();
         let is_chosen = |role: &Role| self.chosen(*role, group).contains(&placement.node);
-        match self.replication {
-            Replication::Everywhere => placement.state == PlacementState::Active,
-            Replication::BySlice => {
-                // A dedicated node beyond the first three is a spare.
-                let is_dedicated = placement.state == PlacementState::Active
-                    && placement.dedicated_to.map(PlacementGroup::Separated) == Some(group);
-                placement.is_active_ephemeral() || is_dedicated || Role::ALL.iter().any(is_chosen)
-            }
-        }
+        // A dedicated node beyond the first three is a spare.
+        let is_dedicated = placement.state == PlacementState::Active
+            && placement.dedicated_to.map(PlacementGroup::Separated) == Some(group);
+        placement.is_active_ephemeral() || is_dedicated || Role::ALL.iter().any(is_chosen)
     }
 
     /// Whether both want every slot on the same nodes.
@@ -244,8 +224,7 @@ impl Layout {
         };
         let neighbours = slots.iter().zip(slots.iter().skip(1));
         let boundaries: Vec<_> = neighbours.filter(is_boundary).collect();
-        let middle = boundaries.get(boundaries.len() / 2).map(|(_, slot)| *slot);
-        middle.filter(|_| self.replication == Replication::BySlice)
+        boundaries.get(boundaries.len() / 2).map(|(_, slot)| *slot)
     }
 
     /// Up to three of the nodes that take a role and are able: the most wanted for this group, in different zones if possible.
@@ -287,7 +266,7 @@ impl Layout {
 impl Default for Layout {
     /// No node is known.
     fn default() -> Self {
-        Self::new(Vec::new(), Replication::Everywhere)
+        Self::new(Vec::new())
     }
 }
 
@@ -299,7 +278,7 @@ mod tests {
 
     fn sliced(nodes: impl IntoIterator<Item = u64>) -> Layout {
         let placements = nodes.into_iter().map(NodeId).map(NodePlacement::active);
-        Layout::new(placements.collect(), Replication::BySlice)
+        Layout::new(placements.collect())
     }
 
     fn slots_of(layout: &Layout, placement: &NodePlacement) -> Slots {
@@ -345,7 +324,7 @@ mod tests {
                 .iter()
                 .cloned()
                 .chain((11..11 + own).map(dedicated));
-            let layout = Layout::new(placements.collect(), Replication::BySlice);
+            let layout = Layout::new(placements.collect());
             let servers = layout.servers(layout.group_of(tenant));
             let of_own = servers.iter().filter(|node| node.0 > 10).count();
             assert_eq!((servers.len(), of_own as u64), (3, own.min(3)));

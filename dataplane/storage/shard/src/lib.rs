@@ -33,7 +33,6 @@
 //!   Followers that are not among the [`WaitingNodes`] get several commits in one request.
 //! - `remote`: using a store without a replica ([`Engine::open_remote_store`]).
 //! - `layout`: which nodes have replicas, vote and lead. `background` moves ranges there, and looks for damage.
-//! - `held_level`: the background work that waits while the cluster is held below level 5.
 //! - `runtime`: threads, random numbers, and long reads in small steps ([`Walks`]). With an [`Environment`], a simulation
 //!   makes every run repeatable from a seed.
 //!
@@ -127,7 +126,6 @@ mod figures;
 mod frozen;
 #[cfg(any(test, feature = "fuzzing"))]
 pub mod fuzzing;
-mod held_level;
 mod layout;
 mod log;
 mod machine;
@@ -166,7 +164,7 @@ pub use figures::times::{Times, TimesSoFar};
 pub use frozen::Frozen;
 pub use layout::{
     Layout, NODES_PER_SLICE, NodePlacement, PlacementGroup, PlacementGroups, PlacementState,
-    Reassignments, Replication, Role,
+    Reassignments, Role,
 };
 pub use log::{LogChecksum, LogPosition};
 pub use log::{SalvagedJournal, salvage_identity, salvage_journal};

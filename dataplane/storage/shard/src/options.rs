@@ -246,6 +246,8 @@ pub struct Environment {
     pub disk: Option<Arc<dyn Disk>>,
     /// The source of random election timeouts. Default: the thread's random numbers.
     pub random: Option<Random>,
+    /// Whether the stores check all rows of a tenant after each of its commands, and panic if they do not fit together. Default: no.
+    pub asserts_invariants: bool,
 }
 
 impl Environment {

@@ -36,7 +36,6 @@ use crate::log::{GroupLog, LogHandle, NodeLog, read_removal};
 use crate::machine::{Rows, StateMachine};
 use crate::network::link::{CallError, GroupLink, NodeLink};
 use crate::network::snapshot::Receiver;
-use crate::options::level::KnownLevel;
 use crate::options::{EngineOptions, RaftTiming};
 use crate::proposer::{Proposer, ProposerSetup, forward};
 use crate::raft::{Inner, Raft};
@@ -107,7 +106,6 @@ pub(crate) struct Replica {
     pub(crate) timing: RaftTiming,
     pub(crate) laggard_log_bytes_max: u64,
     pub(crate) checkpoint_bytes: u64,
-    pub(crate) level: KnownLevel,
     pub(crate) fence: Fence,
     /// Locked while members are changed or the range is split.
     pub(crate) change_lock: tokio::sync::Mutex<()>,
@@ -165,7 +163,6 @@ impl Replica {
             timing: options.timing,
             laggard_log_bytes_max: options.laggard_log_bytes_max,
             checkpoint_bytes: options.checkpoint_bytes as u64,
-            level: options.level.clone(),
             change_lock: tokio::sync::Mutex::default(),
             fence: setup.fence.clone(),
             unsplittable_bytes: AtomicU64::new(0),

@@ -19,7 +19,6 @@ mod concurrent;
 mod due;
 mod encoding;
 mod erase;
-mod held_level;
 #[cfg(feature = "memory")]
 mod memory_rows;
 mod names;

@@ -80,7 +80,7 @@ enum Action {
         /// Node ID.
         node: u64,
     },
-    /// Enable the features of a new version. You cannot downgrade afterwards.
+    /// Allow a new version's formats now, instead of a day after the upgrade. You cannot downgrade afterwards.
     RaiseLevel {
         /// The new level.
         level: u16,

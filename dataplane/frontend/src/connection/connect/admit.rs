@@ -12,7 +12,6 @@ use tessera_tenancy::{LimitCode, PrincipalId, is_http_client};
 
 use super::Connecting;
 use crate::connection::session::completions::detail_of;
-use crate::held_level;
 use crate::state::FrontendState;
 use crate::tenant::Tenant;
 use crate::tenant::connection_limits::{for_integration, is_allowed};
@@ -59,8 +58,7 @@ impl Connecting {
         identity: &Identity,
         request: &ConnectRequest,
     ) -> Result<(), Refusal> {
-        let limits = tenant.connection_limits.current(&tenant.limits);
-        let mut limits = held_level::storable_limits(&self.state.level, limits);
+        let mut limits = tenant.connection_limits.current(&tenant.limits);
         if identity.is_integration {
             limits = Arc::new(for_integration(&limits));
             self.link.decoder.limits_mut().user_properties_max += EXTRA_USER_PROPERTIES;
@@ -146,11 +144,7 @@ impl Drop for CredentialCount<'_> {
 }
 
 /// An integration connects only with its own client identifiers, and nobody else does.
-pub(super) fn check_connect(
-    state: &FrontendState,
-    device: &LoggedIn,
-    request: &ConnectRequest,
-) -> Result<(), Refusal> {
+pub(super) fn check_connect(device: &LoggedIn, request: &ConnectRequest) -> Result<(), Refusal> {
     let owner = request
         .client_id
         .as_ref()
@@ -163,9 +157,6 @@ pub(super) fn check_connect(
     if owner.is_some() && !request.connect.version.is_v5() {
         let text = "an integration needs MQTT 5";
         return Err(Refusal::new(ReasonCode::UnsupportedProtocolVersion, text));
-    }
-    if owner.is_some() {
-        held_level::admit_integration(&state.level)?;
     }
     Ok(())
 }

@@ -13,7 +13,6 @@ use tessera_tenancy::{LimitCode, TenantId};
 
 use super::Connecting;
 use super::admit::at_limit;
-use crate::held_level;
 use crate::outbox::Outbox;
 use crate::publish::route::Transient;
 use crate::state::FrontendState;
@@ -32,7 +31,6 @@ impl Connecting {
         outbox: &Arc<Outbox>,
         arrived_ms: u64,
     ) -> Result<Attached, Refusal> {
-        held_level::admit_tenant(&self.state.level, tenant.id)?;
         let request = AttachRequest {
             tenant: tenant.id,
             log: self.attach_log(request, (tenant, identity), &client),

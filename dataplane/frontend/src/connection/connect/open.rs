@@ -117,7 +117,7 @@ impl Connecting {
         let (client, address) = (request.client_id.as_ref(), self.peer.address.ip());
         // Bans come first, so that a banned client does not use up the tenant's rate of connections.
         let allowed = self.state.check_bans(identity, client, address);
-        let allowed = allowed.and_then(|()| check_connect(&self.state, device, request));
+        let allowed = allowed.and_then(|()| check_connect(device, request));
         let admitted = match allowed.and_then(|()| self.admit(&limits, identity, request)) {
             Ok(()) if identity.is_integration => Ok(()),
             Ok(()) => {

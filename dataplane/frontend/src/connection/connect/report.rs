@@ -13,6 +13,7 @@ use super::Connecting;
 use crate::connection::Session;
 use crate::connection::reporter::{Reporter, client_text, logged_device};
 use crate::diagnostics::records;
+use crate::event_log::log_bounds;
 use crate::state::FrontendState;
 use crate::tenant::Tenant;
 
@@ -43,7 +44,7 @@ impl Connecting {
         (tenant, identity): (&Tenant, &Identity),
         client: &ClientId,
     ) -> AttachLog {
-        let bounds = self.state.log_bounds(&tenant.limits);
+        let bounds = log_bounds(&tenant.limits);
         match bounds.filter(|_| !is_http_client(client.as_bytes()) && !identity.is_integration) {
             None => AttachLog::Nothing,
             Some(bounds) => AttachLog::Connection(Box::new(NewConnection {

@@ -64,7 +64,7 @@ impl Session {
         if let Some(Ok(stamp)) = queued.stamp.as_deref().map(str::from_utf8) {
             return add_stamp(&mut queued.message, stamp);
         }
-        // The publisher's node had not learnt yet that the cluster has level 5.
+        // A node of 0.4.0 may have stored it without a stamp.
         let (stored_at_ms, session) = (queued.stored_at_ms, self.inbox.session.incarnation.0);
         let stamp = Stamp {
             id: format!("{stored_at_ms:011x}-{session:x}-{:x}", queued.sequence),

@@ -4,6 +4,7 @@
 
 use std::sync::Arc;
 
+use tessera_inbox::QOS2_STEPS_MAX;
 use tessera_inbox::{PublishOrigin, SessionError};
 use tessera_mqtt::{PacketId, Qos, ReasonCode};
 use tessera_session::{AckOutcome, InboundPublish};
@@ -50,16 +51,15 @@ impl Qos2Steps {
         if self.received.is_empty() && self.released.is_empty() {
             return;
         }
-        let per_command = state.inbox.qos2_steps_max();
         let handles = || (state.inbox.clone(), session.inbox.session.clone());
-        for sequences in self.received.chunks(per_command).map(Box::from) {
+        for sequences in self.received.chunks(QOS2_STEPS_MAX).map(Box::from) {
             let (inbox, stored) = handles();
             session.completions.push(async move {
                 let outcome = inbox.received(&stored, &sequences).await;
                 Completion::Received { sequences, outcome }
             });
         }
-        for packet_ids in self.released.chunks(per_command).map(Box::from) {
+        for packet_ids in self.released.chunks(QOS2_STEPS_MAX).map(Box::from) {
             let (inbox, stored) = handles();
             session.completions.push(async move {
                 let outcome = inbox.qos2_released(&stored, &packet_ids).await;
@@ -117,7 +117,7 @@ impl Serving {
         if self.link.unread.is_empty() {
             return LookAhead::nothing();
         }
-        let mut room = self.state.inbox.qos2_steps_max();
+        let mut room = QOS2_STEPS_MAX;
         let targets = self.session.known_targets(&first.message);
         let mut receivers = targets.map(|all| all.len());
         self.look_ahead(|session, next| {

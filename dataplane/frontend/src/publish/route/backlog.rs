@@ -8,17 +8,16 @@ use std::sync::Arc;
 use futures_util::FutureExt as _;
 use tessera_inbox::{InsertOutcome, InsertRequest, Target};
 use tessera_mqtt::{Qos, TopicName};
+use tessera_tenancy::IntegrationQos0;
 use tessera_tenancy::integration::owner_of;
-use tessera_tenancy::{ClusterLevel, IntegrationQos0};
 
 use crate::metrics::DropReason;
 use crate::state::FrontendState;
 use crate::tenant::Tenant;
 
 /// Whether messages of QoS 0 wait in the tenant's backlogs.
-pub(super) fn queues_qos0(state: &FrontendState, tenant: &Tenant) -> bool {
+pub(super) fn queues_qos0(tenant: &Tenant) -> bool {
     tenant.limits.settings().integration_qos0 == IntegrationQos0::Queue
-        && state.level.allows(ClusterLevel::QUEUED_QOS_0)
 }
 
 /// Whether nobody waits until the message is stored. A will has an origin, and is awaited at every QoS.

@@ -24,14 +24,14 @@ use super::backlog::{count_for_ended_sessions, count_not_stored, drive, is_unawa
 use super::share::give_to_group;
 use crate::clock::waited;
 use crate::diagnostics::Affected;
-use crate::held_level;
 use crate::metrics::DropReason;
-use crate::outbox::bounds::{Full, STORED_BYTES_MIN, queue_bounds, retain_bounds};
+use crate::publish::full::Full;
 use crate::state::FrontendState;
 use crate::tenant::Tenant;
 use crate::tenant::allowance::Total;
 use crate::tenant::retained_in_flight::{RetainedPublish, RetainedPut};
 use crate::tenant::store_batch::{Pending, Size, SubmitPlan};
+use crate::tenant::store_bounds::{STORED_BYTES_MIN, queue_bounds, retain_bounds};
 use crate::tenant::store_future::{
     DeliveryError, Refused, StoreFuture, StoredQueue, within_deadline,
 };
@@ -170,9 +170,7 @@ impl Walk<'_> {
     fn insert_request(&mut self) -> InsertRequest {
         let publication = self.publication;
         self.fan_out.routed.stored_copies += self.fan_out.inboxes.len();
-        let names = self
-            .stamped_as
-            .filter(|_| held_level::has_integrations(&self.state.level));
+        let names = self.stamped_as;
         let is_qos0 = publication.message.qos == Qos::AtMostOnce;
         InsertRequest {
             message: publication.message.clone(),
@@ -206,7 +204,7 @@ impl Walk<'_> {
             sent_at_ms: publication.expires_at.map(|_| state.environment.now_ms()),
             writer: publication.writer,
             bounds: retain_bounds(&tenant.limits),
-            origin: (publication.origin.as_ref()).map(|origin| origin_for_retain(state, origin)),
+            origin: (publication.origin.as_ref()).map(|origin| origin_for_retain(origin)),
         };
         let size = Size {
             parts: 1,
@@ -312,7 +310,7 @@ async fn evict_if_full(state: &Arc<FrontendState>, tenant: &Arc<Tenant>, stored:
     });
     if !tenant
         .eviction
-        .is_due(bytes.sum(), &tenant.limits, &state.inbox, &state.level)
+        .is_due(bytes.sum(), &tenant.limits, &state.inbox)
     {
         return;
     }
@@ -321,20 +319,17 @@ async fn evict_if_full(state: &Arc<FrontendState>, tenant: &Arc<Tenant>, stored:
 }
 
 async fn evict(state: Arc<FrontendState>, tenant: Arc<Tenant>) {
-    let running = tenant.eviction.run(
-        &tenant.counts,
-        &state.inbox,
-        &state.level,
-        &state.environment,
-    );
+    let running = tenant
+        .eviction
+        .run(&tenant.counts, &state.inbox, &state.environment);
     state.shutdown.run_until_cancelled(Box::pin(running)).await;
     state.tenants.release(tenant);
 }
 
 /// The store of retained messages keeps rows for each publishing session, for days. So a will must not count as a session of
 /// its own there, or each lost connection of a device would leave such rows.
-fn origin_for_retain(state: &FrontendState, origin: &PublishOrigin) -> PublishOrigin {
-    match WillNumber::of(origin).filter(|_| held_level::retains_wills_by_client(&state.level)) {
+fn origin_for_retain(origin: &PublishOrigin) -> PublishOrigin {
+    match WillNumber::of(origin) {
         Some(will) => will.in_shared_session(origin.client.clone()),
         None => origin.clone(),
     }

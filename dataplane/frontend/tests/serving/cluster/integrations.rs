@@ -3,9 +3,8 @@
 use std::collections::BTreeSet;
 
 use tessera_mqtt::{Qos, ReasonCode};
-use tessera_shard::KnownLevel;
 use tessera_tenancy::integration::Backlog;
-use tessera_tenancy::{ClusterLevel, LimitCode, LimitValues, NodeRequestKind, NodeResponse};
+use tessera_tenancy::{LimitCode, LimitValues, NodeRequestKind, NodeResponse};
 
 use super::nodes::{Cluster, EPHEMERAL, NODES, contains};
 use crate::client::{Hello, message};
@@ -91,15 +90,6 @@ async fn the_backlog_of_a_spread_tenant_is_summed_up_delivered_and_removed_in_al
 }
 
 #[tokio::test(start_paused = true)]
-async fn no_consumer_connects_below_level_5() {
-    let cluster = Cluster::start_at(&KnownLevel::new(ClusterLevel(4))).await;
-    cluster.change(&set_filters(ACME, &["t"]));
-    let answer = cluster.device(1).await.hello(&consumer(ACME, 0)).await;
-    assert_eq!(answer.reason, ReasonCode::ServerUnavailable);
-    cluster.stop().await;
-}
-
-#[tokio::test(start_paused = true)]
 async fn qos_0_from_any_node_waits_in_order_or_is_counted() {
     let cluster = Cluster::with_spread_tenant().await;
     for (tenant, filter) in [ACME, WIDE].into_iter().zip(both_filters()) {
@@ -155,28 +145,5 @@ async fn live_qos_0_that_finds_its_consumer_gone_from_another_node_is_counted() 
         backlog_when(cluster.frontend(3), ACME, |now| now.dropped == dropped).await;
         neighbour = Some(cluster.connected(1, &Hello::new(ACME, "app")).await);
     }
-    cluster.stop().await;
-}
-
-#[tokio::test(start_paused = true)]
-async fn below_level_6_qos_0_is_not_queued_and_its_drops_are_stored_after_the_upgrade() {
-    let level = KnownLevel::new(ClusterLevel(5));
-    let cluster = Cluster::start_at(&level).await;
-    cluster.change(&queue_qos0(ACME, LimitValues::UNSET));
-    cluster.change(&set_filters(ACME, &["t"]));
-    let mut first = cluster.connected(1, &consumer(ACME, 0)).await;
-    first.subscribe("t", Qos::AtLeastOnce).await;
-    first.farewell().await;
-    let mut publisher = cluster.connected(1, &Hello::new(ACME, "sensor")).await;
-    publish_at_qos0(&mut publisher, "t", "lost", 4).await;
-    for node in NODES {
-        let backlog = backlog_with(cluster.frontend(node), ACME, 0).await;
-        assert_eq!(backlog.dropped, 4);
-    }
-
-    level.raise(ClusterLevel::QUEUED_QOS_0);
-    publish_at_qos0(&mut publisher, "t", "kept", 2).await;
-    let is_stored = |now: &Backlog| (now.messages, now.dropped) == (2, 4);
-    backlog_when(cluster.frontend(2), ACME, is_stored).await;
     cluster.stop().await;
 }

@@ -1,10 +1,7 @@
 //! Messages above 1 mebibyte between devices on different nodes.
 
-use std::num::NonZeroU32;
-
 use tessera_mqtt::{Message, Qos};
-use tessera_shard::KnownLevel;
-use tessera_tenancy::{LimitCode, StoredForm};
+use tessera_tenancy::LimitCode;
 
 use super::nodes::Cluster;
 use crate::client::Hello;
@@ -12,9 +9,8 @@ use crate::harness::{ACME, free_but, set_tenant};
 use crate::large_messages::{LARGEST, MIB, picture, receives, with_payload};
 
 #[tokio::test(start_paused = true)]
-async fn large_messages_pass_once_all_nodes_know_them_also_if_calls_are_repeated() {
-    let level = KnownLevel::new(StoredForm::Restores.level());
-    let cluster = Cluster::start_at(&level).await;
+async fn large_messages_pass_also_if_calls_are_repeated() {
+    let cluster = Cluster::start().await;
     cluster.change(&set_tenant(
         ACME,
         free_but(LimitCode::PacketBytesMax, LARGEST.into()),
@@ -26,14 +22,6 @@ async fn large_messages_pass_once_all_nodes_know_them_also_if_calls_are_repeated
     for receiver in [&mut transient, &mut stored] {
         receiver.subscribe("t", Qos::AtLeastOnce).await;
     }
-    let answer = cluster
-        .device(2)
-        .await
-        .hello(&Hello::new(ACME, "early"))
-        .await;
-    assert_eq!(answer.packet_bytes_max, NonZeroU32::new(1 << 20));
-
-    level.raise(StoredForm::LargeMessages.level());
     let mut camera = cluster.connected(1, &Hello::new(ACME, "camera")).await;
     let mut late = cluster.connected(2, &Hello::new(ACME, "late")).await;
     let (large, small) = (picture(2 * MIB + 1), picture(10));

@@ -11,15 +11,15 @@ use futures_util::future::{BoxFuture, join_all};
 use parking_lot::Mutex;
 use tempfile::TempDir;
 use tessera_config::MemoryDisk;
-use tessera_frontend::{Events, Frontend, Stores};
+use tessera_frontend::{Background, Events, Frontend, Stores};
 use tessera_inbox::Inbox;
 use tessera_mqtt::ReasonCode;
 use tessera_shard::{
-    Engine, KnownLevel, Lane, Layout, LocalNetwork, NodePlacement, RaftTiming, Replication,
-    StoreKind, Transport, TransportError,
+    Engine, Lane, Layout, LocalNetwork, NodePlacement, RaftTiming, StoreKind, Transport,
+    TransportError,
 };
 use tessera_tenancy::{
-    ChangeBody, ClusterLevel, Incarnation, LimitCode, NodeId, Policy, SPREAD_IDS_START, TenantId,
+    ChangeBody, Incarnation, LimitCode, NodeId, Policy, SPREAD_IDS_START, TenantId,
 };
 use tessera_test_support::push::Push;
 use tokio::sync::watch;
@@ -64,11 +64,6 @@ struct Node {
 impl Cluster {
     /// Three nodes that hold their leases; tenant `acme` may publish as fast as it can.
     pub(super) async fn start() -> Self {
-        Self::start_at(&KnownLevel::new(ClusterLevel::LATEST)).await
-    }
-
-    /// The same, at a level that the test can raise.
-    pub(super) async fn start_at(level: &KnownLevel) -> Self {
         let folder = TempDir::new().unwrap();
         let engines = LocalNetwork::new(Arc::new(|| 0));
         let peers = PeerBoard::default();
@@ -76,7 +71,7 @@ impl Cluster {
         let mut opened = BTreeMap::new();
         for node in NODES {
             let transport = peers.transport_of(NodeId(node), &engines);
-            let engine = open_engine(folder.path(), node, transport, level);
+            let engine = open_engine(folder.path(), node, transport);
             engines.connect(NodeId(node), engine.downgrade());
             if node == NODES[0] {
                 for kind in [StoreKind::Dist, StoreKind::Inbox, StoreKind::Retain] {
@@ -113,10 +108,9 @@ impl Cluster {
     pub(super) async fn with_ephemeral() -> Self {
         let mut cluster = Self::start().await;
         let layout = cluster.keep_placed(&EPHEMERAL);
-        let level = KnownLevel::new(ClusterLevel::LATEST);
         for node in EPHEMERAL {
             let transport = cluster.peers.transport_of(NodeId(node), &cluster.engines);
-            let engine = open_engine(cluster.folder.path(), node, transport, &level);
+            let engine = open_engine(cluster.folder.path(), node, transport);
             cluster.engines.connect(NodeId(node), engine.downgrade());
             let opening = Stores::open_with_remote(&engine, &StoreKind::ALL, layout.clone()).await;
             let stores = opening.unwrap().until_first_replicas().await;
@@ -158,7 +152,7 @@ impl Cluster {
             .map(NodeId)
             .map(NodePlacement::ephemeral);
         let all = permanent.into_iter().chain(ephemeral).collect();
-        let (_, layout) = watch::channel(Arc::new(Layout::new(all, Replication::BySlice)));
+        let (_, layout) = watch::channel(Arc::new(Layout::new(all)));
         for node in self.nodes.values() {
             node.engine.keep_placed(layout.clone());
         }
@@ -283,8 +277,9 @@ impl Node {
             free_but(LimitCode::PublishesPerSecond, 1_000_000),
         ));
         let left = remove_left(frontend.background());
+        let expiring = expire(inbox, frontend.background());
         let background = tokio::spawn(async {
-            tokio::join!(expire(inbox), left);
+            tokio::join!(expiring, left);
         });
         Self {
             engine,
@@ -303,25 +298,19 @@ pub(super) fn contains(request: &[u8], text: &str) -> bool {
         .any(|part| part == text.as_bytes())
 }
 
-fn open_engine(
-    folder: &Path,
-    node: u64,
-    transport: Arc<dyn Transport>,
-    level: &KnownLevel,
-) -> Engine {
+fn open_engine(folder: &Path, node: u64, transport: Arc<dyn Transport>) -> Engine {
     let folder = folder.join(node.to_string());
     let mut options = Machine::Simulated.engine_options(&folder, NodeId(node), Incarnation(1));
     options.transport = Some(transport);
-    options.level = level.clone();
     options.timing = TIMING;
     Engine::open(options).unwrap()
 }
 
 /// The background work that a node does.
-async fn expire(inbox: Inbox) {
+async fn expire(inbox: Inbox, facts: Background) {
     loop {
         // While a shard has no leader, nothing is done.
-        drop(inbox.upkeep().expire(unix_ms()).await);
+        drop(inbox.upkeep().expire(unix_ms(), &facts).await);
         tokio::time::sleep(Duration::from_millis(20)).await;
     }
 }

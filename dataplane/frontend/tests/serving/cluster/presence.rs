@@ -1,31 +1,23 @@
 //! Presence when a client moves between nodes. The simulation adds the faults.
 
-use tessera_frontend::{EventQuery, LogError};
 use tessera_mqtt::Qos;
-use tessera_shard::KnownLevel;
-use tessera_tenancy::{LimitValues, StoredForm};
+use tessera_tenancy::LimitValues;
 
 use super::nodes::Cluster;
 use crate::client::Hello;
-use crate::harness::{ACME, tenant_id};
+use crate::harness::ACME;
 use crate::presence::{CONNECTED, DISCONNECTED, expect_event, log_on, stalled};
 
 #[tokio::test(start_paused = true)]
-async fn a_takeover_through_another_node_tells_the_old_end_first_and_the_log_waits_for_its_level() {
-    let level = KnownLevel::new(StoredForm::Restores.level());
-    let cluster = Cluster::start_at(&level).await;
-    cluster.change(&log_on(ACME, LimitValues::UNSET));
+async fn a_takeover_through_another_node_tells_the_old_end_first_with_and_without_a_log() {
+    let cluster = Cluster::start().await;
     let hello = Hello::new(ACME, "unlogged");
     let _old = stalled::connected(cluster.frontend(1), &hello).await;
     let _new = cluster.connected(2, &hello).await;
     let told = cluster.told.types_of("unlogged");
     assert_eq!(told[..3], [CONNECTED, DISCONNECTED, CONNECTED]);
-    let read = cluster
-        .frontend(3)
-        .events(tenant_id(ACME), EventQuery::default());
-    assert_eq!(read.await, Err(LogError::NeedsUpgrade));
 
-    level.raise(StoredForm::EventLog.level());
+    cluster.change(&log_on(ACME, LimitValues::UNSET));
     let mut watcher = cluster
         .connected(3, &Hello::persistent(ACME, "watcher"))
         .await;

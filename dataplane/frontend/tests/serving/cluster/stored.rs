@@ -1,9 +1,6 @@
 //! Any node tells what was stored through another, and each receiver has one place in their responses.
 
 use tessera_mqtt::Qos;
-use tessera_shard::KnownLevel;
-use tessera_tenancy::StoredForm;
-use tessera_tenancy::queues::QueueName;
 use tessera_tenancy::stored::{StoredRequest, StoredResponse};
 
 use super::nodes::{Cluster, NODES};
@@ -12,9 +9,8 @@ use crate::harness::ACME;
 use crate::stored::{ask, lines, receivers};
 
 #[tokio::test(start_paused = true)]
-async fn every_node_sees_stored_messages_and_dropping_them_waits_for_the_level() {
-    let level = KnownLevel::new(StoredForm::Restores.level());
-    let cluster = Cluster::start_at(&level).await;
+async fn every_node_sees_stored_messages_and_can_drop_them() {
+    let cluster = Cluster::start().await;
     let mut member = cluster.connected(1, &Hello::new(ACME, "member")).await;
     member
         .subscribe_all(&["t", "$share/g/t"].map(str::to_owned), Qos::AtLeastOnce)
@@ -72,27 +68,11 @@ async fn every_node_sees_stored_messages_and_dropping_them_waits_for_the_level()
         client_id: "stored".to_owned(),
         through: None,
     };
-    assert_eq!(
-        ask(cluster.frontend(2), dropping.clone()).await,
-        StoredResponse::UpgradeNeeded
-    );
-    level.raise(StoredForm::DropQueued.level());
     let dropped = StoredResponse::Dropped {
         dropped: 1,
         remaining: 0,
         more: false,
     };
     assert_eq!(ask(cluster.frontend(2), dropping).await, dropped);
-    let (after, limit, client_id) = (None, 5, "stored".to_owned());
-    let reading = StoredRequest::ReadQueue {
-        queue: QueueName::Session { client_id },
-        from: 0,
-        limit,
-        offset: 1,
-    };
-    for request in [reading, StoredRequest::ListQueues { after, limit }] {
-        let response = ask(cluster.frontend(2), request).await;
-        assert_eq!(response, StoredResponse::UpgradeNeeded);
-    }
     cluster.stop().await;
 }

@@ -298,7 +298,11 @@ async fn the_sessions_of_a_deleted_integration_end_although_the_node_restarts() 
             .unwrap()
             .is_some()
         {
-            inbox.upkeep().expire(unix_ms()).await.unwrap();
+            inbox
+                .upkeep()
+                .expire(unix_ms(), &harness.frontend.background())
+                .await
+                .unwrap();
             until_next_check().await;
         }
         harness.until_removed(ACME).await;

@@ -16,7 +16,7 @@ async fn a_backlog_outlasts_a_database_that_lacks_it_and_goes_on_request() {
         harness
             .inbox
             .upkeep()
-            .expire(crate::clock::unix_ms())
+            .expire(crate::clock::unix_ms(), &harness.frontend.background())
             .await
             .unwrap();
         until_next_check().await;

@@ -1,5 +1,5 @@
 use serde_json::json;
-use tessera_shard::{NodePlacement, Replication};
+use tessera_shard::NodePlacement;
 
 use super::super::member_info::tests::members;
 use super::*;
@@ -31,10 +31,7 @@ async fn status_with(
     };
     let nodes = [1, 2, 3].map(NodeId);
     let reports = Reports::collect(nodes.to_vec(), ask).await;
-    let layout = Layout::new(
-        nodes.map(NodePlacement::active).to_vec(),
-        Replication::Everywhere,
-    );
+    let layout = Layout::new(nodes.map(NodePlacement::active).to_vec());
     let status = Status::new(&members(&[true; 3]), &reports, &layout);
     let behind = status.members.into_iter().filter(|member| member.is_behind);
     (
@@ -96,7 +93,7 @@ fn a_member_that_is_down_does_not_unsettle_a_cluster_whose_ranges_do_not_have_it
         is_reachable: node != 4,
         ..NodePlacement::active(NodeId(node))
     });
-    let layout = Layout::new(placements.into(), Replication::Everywhere);
+    let layout = Layout::new(placements.into());
     let reports = reports_of(&[1, 2, 3], |_| ());
     let is_settled = |are_up: &[bool]| Status::new(&members(are_up), &reports, &layout).is_settled;
     assert!(is_settled(&[true, true, true, false]));

@@ -9,7 +9,7 @@ use futures_util::future::join_all;
 use parking_lot::Mutex;
 use tessera_shard::{ProposeError, RangeStatus, Shard, ShardId};
 use tessera_store_base::NodeSession;
-use tessera_tenancy::{ClusterLevel, NodeId, TenantId};
+use tessera_tenancy::{NodeId, TenantId};
 use tokio::sync::Notify;
 use tokio::time::{Instant, sleep, timeout, timeout_at};
 
@@ -325,8 +325,7 @@ impl Dist {
 
     /// A node is [reported as gone](tessera_shard::GoneNodes). Its present sessions end as soon as their leases are over.
     pub fn note_gone(&self, node: NodeId) {
-        let is_allowed = self.store.level().allows(ClusterLevel::SHORT_LEASES);
-        let Some(leases) = self.leases.as_ref().filter(|_| is_allowed) else {
+        let Some(leases) = &self.leases else {
             return;
         };
         for shard in self.store.shards() {

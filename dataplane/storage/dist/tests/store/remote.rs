@@ -7,7 +7,7 @@ use std::time::Duration;
 use tempfile::TempDir;
 use tessera_dist::{Dist, OwnerEpoch, RENEW_EVERY, Receiver, SessionIncarnation};
 use tessera_mqtt::{ClientId, FilterSpec};
-use tessera_shard::{Engine, Layout, LocalNetwork, NodePlacement, Replication};
+use tessera_shard::{Engine, Layout, LocalNetwork, NodePlacement};
 use tessera_tenancy::{NodeId, TenantId};
 use tokio::sync::watch;
 use tokio::time::{Instant, sleep};
@@ -35,10 +35,7 @@ impl Cluster {
         let placements = permanent
             .into_iter()
             .chain([NodePlacement::ephemeral(REMOTE)]);
-        let (_, layout) = watch::channel(Arc::new(Layout::new(
-            placements.collect(),
-            Replication::BySlice,
-        )));
+        let (_, layout) = watch::channel(Arc::new(Layout::new(placements.collect())));
         for (engine, _) in &nodes {
             engine.keep_placed(layout.clone());
         }

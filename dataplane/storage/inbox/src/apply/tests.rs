@@ -6,7 +6,6 @@ mod dropping;
 mod event_log;
 mod http;
 mod integrations;
-mod invariants;
 mod lock_out;
 mod messages;
 mod model;
@@ -76,6 +75,13 @@ impl Owned {
 
     fn prefix(&self) -> SessionPrefix<'_> {
         SessionPrefix::Incarnation(self.incarnation)
+    }
+}
+
+fn check_invariants(rows: &MemoryRows) {
+    let tenants = rows.0.keys().filter_map(|key| key.first_chunk().copied());
+    for tenant in BTreeSet::from_iter(tenants.map(TenantId::from_bytes)) {
+        invariants::assert_invariants(rows, tenant).unwrap();
     }
 }
 

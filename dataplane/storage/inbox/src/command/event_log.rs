@@ -1,4 +1,4 @@
-//! The commands of the event log. They need [`StoredForm::EventLog`](tessera_tenancy::StoredForm::EventLog).
+//! The commands of the event log.
 
 use tessera_shard::DiskUse;
 use tessera_store_base::{Reader, Writer};

@@ -1,4 +1,4 @@
-//! The commands about integrations. They need [`StoredForm::Integrations`](tessera_tenancy::StoredForm::Integrations).
+//! The commands about integrations.
 
 use tessera_shard::DiskUse;
 use tessera_store_base::{Reader, Writer};
@@ -16,8 +16,7 @@ pub(crate) enum IntegrationCommand<'a> {
     Settle(Fence<'a>, Settlement),
     /// Ends one session or shared queue of a deleted integration.
     Remove(ObjectId),
-    /// Counts so many messages that no queue has counted. It needs
-    /// [`ClusterLevel::QUEUED_QOS_0`](tessera_tenancy::ClusterLevel::QUEUED_QOS_0).
+    /// Counts so many messages that no queue has counted.
     CountDropped(ObjectId, u64),
 }
 

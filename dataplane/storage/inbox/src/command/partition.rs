@@ -1,4 +1,4 @@
-//! The commands that only partitions get. They need [`StoredForm::SpreadTenants`](tessera_tenancy::StoredForm::SpreadTenants).
+//! The commands that only partitions get.
 
 use tessera_store_base::{Reader, Writer};
 use tessera_tenancy::Partition;

@@ -142,9 +142,7 @@ impl Census {
         if !is_shared_queue_name(name) && !is_managed {
             figures.sessions += 1;
             figures.subscriptions += u64::from(session.subscriptions);
-            // A cluster below level 5 neither counts these, nor can it read the count.
-            figures.http_sessions +=
-                u64::from(self.whole.http_sessions > 0 && is_http_client(name));
+            figures.http_sessions += u64::from(is_http_client(name));
         }
         Some(())
     }

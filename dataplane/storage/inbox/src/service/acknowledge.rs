@@ -8,15 +8,15 @@ use std::time::Duration;
 use futures_util::future::join_all;
 use parking_lot::Mutex;
 use tessera_shard::{Proposal, ProposeError};
-use tessera_tenancy::{ClusterLevel, TenantId};
+use tessera_tenancy::TenantId;
 use tokio::time::{Instant, sleep_until};
 
 use super::owner::done;
 use super::{Inbox, Inner};
 use crate::attached::SessionRef;
+use crate::bounds::ACKNOWLEDGED_SESSIONS_MAX;
 use crate::command::{Acknowledged, Command, Fence, IntegrationCommand};
 use crate::error::SessionError;
-use crate::held_level;
 use crate::progress::{AckCommit, AckTask, OwnerProgress};
 use crate::reply::Reply;
 use crate::settlement::Settlement;
@@ -205,10 +205,7 @@ impl Inbox {
     ) -> Command<'a> {
         match settlement {
             Some(settlement) => Command::Integration(IntegrationCommand::Settle(fence, settlement)),
-            None if self.level().allows(ClusterLevel::KEPT_MARKS) => {
-                Command::AcknowledgeKeepingMarks(Acknowledged { fence, below })
-            }
-            None => Command::Acknowledge { fence, below },
+            None => Command::AcknowledgeKeepingMarks(Acknowledged { fence, below }),
         }
     }
 }
@@ -219,10 +216,9 @@ async fn store_delayed(inbox: WeakInbox, tenant: TenantId) -> Option<()> {
         let due_at = inbox.upgrade()?.inner.delayed_acks.next_due(tenant)?;
         sleep_until(due_at).await;
         let due = inbox.upgrade()?.inner.delayed_acks.take(tenant);
-        let per_command = held_level::acknowledged_sessions_max(inbox.upgrade()?.level());
         for some in due.chunks(SUBMITTED_MAX) {
             let commands = some
-                .chunks(per_command)
+                .chunks(ACKNOWLEDGED_SESSIONS_MAX)
                 .map(|due| store(&inbox, tenant, due));
             join_all(commands).await;
         }

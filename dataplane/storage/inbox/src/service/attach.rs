@@ -18,7 +18,6 @@ use crate::client_lock::Contended;
 use crate::command::{Attach, Command, IntegrationCommand, LogCommand, NewWill};
 use crate::error::AttachError;
 use crate::event_log::{AttachLog, LoggedConnection, NewConnection};
-use crate::held_level;
 use crate::keys::integration_of;
 use crate::lookup::Lookup;
 use crate::owners::{Registered, SessionKey};
@@ -286,11 +285,11 @@ impl Inbox {
 
     fn attach_command<'a>(&self, attach: Attach<'a>, request: &AttachRequest) -> Command<'a> {
         // The front end lets only a managed credential use such an identifier.
-        if integration_of(attach.client).is_some() && held_level::has_integrations(self.level()) {
+        if integration_of(attach.client).is_some() {
             return Command::Integration(IntegrationCommand::Attach(attach));
         }
         let logged = match &request.log {
-            AttachLog::Nothing if self.counts_as_http(request) => {
+            AttachLog::Nothing if is_http_client(request.client.as_bytes()) => {
                 return Command::AttachHttp(attach);
             }
             AttachLog::Nothing => return Command::Attach(attach),
@@ -302,10 +301,6 @@ impl Inbox {
         Command::Log(Box::new(logged))
     }
 
-    fn counts_as_http(&self, request: &AttachRequest) -> bool {
-        is_http_client(request.client.as_bytes()) && held_level::counts_http_apart(self.level())
-    }
-
     /// Gets newer figures if a partition has used up its share of a limit, and the tenant seems to have room. Returns whether it has.
     async fn renew_share(&self, request: &AttachRequest, outcome: AttachOutcome) -> bool {
         let (tenant, figures) = (request.tenant, &self.inner.figures);
@@ -315,7 +310,7 @@ impl Inbox {
         ) else {
             return false;
         };
-        let total = match self.counts_as_http(request) {
+        let total = match is_http_client(request.client.as_bytes()) {
             true => total.for_http(),
             false => total.for_devices(),
         };

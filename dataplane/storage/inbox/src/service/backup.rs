@@ -5,11 +5,11 @@ use std::time::Duration;
 use futures_util::future::try_join_all;
 use tessera_shard::{Freshness, Frozen, ProposeError, ReadError};
 use tessera_store_base::{Pages, ToBackup, frozen_figures, tenant_span};
-use tessera_tenancy::{ClusterLevel, TenantId};
+use tessera_tenancy::TenantId;
 use tokio::time::timeout;
 
 use super::Inbox;
-use crate::backup::{to_backup, to_backup_with_wills, to_conversion, without_received};
+use crate::backup::{to_backup, to_conversion, without_received};
 use crate::command::{Command, PartitionCommand};
 use crate::error::SessionError;
 use crate::reply::Reply;
@@ -32,11 +32,7 @@ impl Backups<'_> {
         self,
         tenant: TenantId,
     ) -> Result<(Vec<Pages>, TenantFigures), SessionError> {
-        let map_row: ToBackup = match self.inbox.level().allows(ClusterLevel::WILLS_IN_BACKUPS) {
-            true => to_backup_with_wills,
-            false => to_backup,
-        };
-        self.export_with(tenant, map_row).await
+        self.export_with(tenant, to_backup).await
     }
 
     /// The same with the event log, for an ordinary tenant that becomes spread.

@@ -9,7 +9,6 @@ use super::{Inbox, key_of};
 use crate::attached::SessionRef;
 use crate::command::{Command, Fence};
 use crate::error::SessionError;
-use crate::held_level;
 use crate::owners::SessionKey;
 use crate::registration::Registration;
 use crate::reply::Reply;
@@ -120,8 +119,7 @@ impl Inbox {
     /// a flush: a failure of this node meanwhile would otherwise let the client's return cancel the will.
     pub async fn hold_will(&self, session: &SessionRef) -> Result<(), SessionError> {
         // A node that is alone has nothing to flush.
-        let is_held = self.inner.nodes.is_some() && held_level::holds_wills(self.level());
-        let Some(number) = session.will.filter(|_| is_held) else {
+        let Some(number) = session.will.filter(|_| self.inner.nodes.is_some()) else {
             return Ok(());
         };
         let command = Command::HoldWill {

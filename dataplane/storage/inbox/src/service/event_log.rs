@@ -1,6 +1,4 @@
 //! The event log: adding to it, reading it, and the cursors of its readers.
-//!
-//! The caller makes sure that the cluster has [`StoredForm::EventLog`](tessera_tenancy::StoredForm::EventLog).
 
 use std::ops::ControlFlow;
 

@@ -19,7 +19,6 @@ use crate::bounds::{DROPPING_TARGETS_MAX, PACKET_IDS_MAX, SENT_WITHIN_SPAN, TARG
 use crate::command::{Command, Insert, InsertTarget, NO_MEMBER, Origin};
 use crate::error::InsertError;
 use crate::event_log::PUBLISHER_INCARNATION;
-use crate::held_level;
 use crate::keys::shared_queue_name;
 use crate::queue::{
     InsertOutcome, InsertRequest, OverflowPolicy, SHARED_TARGETS_MAX, SUBSCRIPTION_IDS_MAX,
@@ -91,8 +90,7 @@ impl Inbox {
 
     /// Whether a message can go to its queues with [the command of others](Self::submit_inserts).
     pub fn can_share_a_command(&self, request: &InsertRequest) -> bool {
-        (request.origin.is_none() || held_level::origins_share_commands(self.level()))
-            && !request.message.is_large()
+        !request.message.is_large()
             && request.targets.len() <= SHARED_TARGETS_MAX
             && check(&request.targets).is_ok()
     }
@@ -130,13 +128,12 @@ impl Inbox {
             let insert = |of_one_request: &[usize]| {
                 let (of, _) = targets[of_one_request[0]];
                 let target = |at: &usize| self.target(partition, &requests[of], targets[*at].1);
-                let insert = Insert {
+                Insert {
                     body: bodies.get(of),
                     bounds: requests[of].bounds,
                     origin: origin_of(&requests[of], None, true),
                     targets: of_one_request.iter().map(target).collect(),
-                };
-                held_level::storable(self.level(), insert)
+                }
             };
             let mut inserts = Vec::with_capacity(requests.len().min(positions.len()));
             inserts.extend(
@@ -154,10 +151,7 @@ impl Inbox {
 
     /// Whether the payload is stored apart from the commands of its message.
     fn needs_upload(&self, message: &Message, commands: usize) -> bool {
-        message.is_large()
-            || (commands > 1
-                && message.payload.len() >= STORED_ONCE_BYTES_MIN
-                && held_level::stores_payloads_apart(self.level()))
+        message.is_large() || (commands > 1 && message.payload.len() >= STORED_ONCE_BYTES_MIN)
     }
 
     fn encode_part(
@@ -180,7 +174,6 @@ impl Inbox {
             origin,
             targets,
         };
-        let insert = held_level::storable(self.level(), insert);
         Submission::from(&self.bounded(tenant, Command::Insert(insert)))
     }
 

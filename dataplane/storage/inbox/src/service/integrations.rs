@@ -43,8 +43,7 @@ impl Integrations<'_> {
         }
     }
 
-    /// Adds messages that no queue has counted to the drops of an integration. `partition` is that of one of its sessions. It
-    /// needs level 6.
+    /// Adds messages that no queue has counted to the drops of an integration. `partition` is that of one of its sessions.
     pub async fn count_dropped(
         self,
         partition: TenantId,
@@ -55,7 +54,7 @@ impl Integrations<'_> {
         self.inbox.propose(partition, command).await.map(drop)
     }
 
-    /// What was committed for an integration before the call, in all partitions. It needs level 5.
+    /// What was committed for an integration before the call, in all partitions.
     pub async fn get(
         self,
         tenant: TenantId,

@@ -6,10 +6,9 @@
 use tessera_shard::{RowError, Rows};
 use tessera_tenancy::TenantId;
 
-use super::Inbox;
+use super::{Inbox, TenantFacts};
 use crate::command::Command;
 use crate::error::SessionError;
-use crate::held_level;
 use crate::query::expiry_clock;
 
 /// How often the leader checks whether a lock-out still lasts, for the case that it was not told of its end. Sessions then only
@@ -25,21 +24,12 @@ pub struct LockOuts<'a> {
 }
 
 impl LockOuts<'_> {
-    /// Says how to find out whether a tenant is locked out. Until then none is. The first call counts.
-    pub fn pause_expiry_while(
-        self,
-        is_locked_out: impl Fn(TenantId) -> bool + Send + Sync + 'static,
-    ) {
-        let source = &self.inbox.inner.is_locked_out;
-        source.get_or_init(|| Box::new(is_locked_out));
-    }
-
     /// A lock-out of the tenant has begun or ended. It does not wait.
-    pub fn note_changed(self, tenant: TenantId) {
-        let command = command_for(self.is_locked_out(tenant));
+    pub fn note_changed(self, tenant: TenantId, is_locked_out: bool) {
+        let command = command_for(is_locked_out);
         for partition in tenant.partitions() {
             self.inbox.inner.due.note(partition, 0);
-            if self.can_pause_expiry() && self.inbox.leads_tenant(partition) {
+            if self.inbox.leads_tenant(partition) {
                 drop(self.inbox.submit(partition, &command));
             }
         }
@@ -49,6 +39,7 @@ impl LockOuts<'_> {
     pub(super) async fn reconcile_clock(
         self,
         partition: TenantId,
+        facts: &dyn TenantFacts,
         now_ms: u64,
     ) -> Result<(), SessionError> {
         let Some(clock) = self
@@ -58,7 +49,7 @@ impl LockOuts<'_> {
         else {
             return Ok(());
         };
-        let is_locked_out = self.is_locked_out(partition.whole());
+        let is_locked_out = facts.is_locked_out(partition.whole());
         let due = &self.inbox.inner.due;
         if is_locked_out || clock.is_paused() {
             let pause_ms = match is_locked_out == clock.is_paused() {
@@ -67,32 +58,23 @@ impl LockOuts<'_> {
             };
             due.note(partition, now_ms.saturating_add(pause_ms));
         }
-        if is_locked_out != clock.is_paused() && self.can_pause_expiry() {
+        if is_locked_out != clock.is_paused() {
             self.inbox
                 .propose(partition, command_for(is_locked_out))
                 .await?;
         }
         Ok(())
     }
+}
 
-    /// Whether the leader has yet to pause or resume the clock of a tenant or partition.
-    pub(super) fn is_clock_outdated(
-        self,
-        rows: &dyn Rows,
-        partition: TenantId,
-    ) -> Result<bool, RowError> {
-        let clock = expiry_clock(rows, partition)?.filter(|_| self.can_pause_expiry());
-        Ok(clock.is_some_and(|clock| clock.is_paused() != self.is_locked_out(partition.whole())))
-    }
-
-    fn is_locked_out(self, tenant: TenantId) -> bool {
-        let source = &self.inbox.inner.is_locked_out;
-        source.get().is_some_and(|is| is(tenant))
-    }
-
-    fn can_pause_expiry(self) -> bool {
-        held_level::pauses_expiry(self.inbox.level())
-    }
+/// Whether the leader has yet to pause or resume the clock of a tenant or partition.
+pub(super) fn is_clock_outdated(
+    rows: &dyn Rows,
+    partition: TenantId,
+    facts: &dyn TenantFacts,
+) -> Result<bool, RowError> {
+    let clock = expiry_clock(rows, partition)?;
+    Ok(clock.is_some_and(|clock| clock.is_paused() != facts.is_locked_out(partition.whole())))
 }
 
 const fn command_for(is_locked_out: bool) -> Command<'static> {

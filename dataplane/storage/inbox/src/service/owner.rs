@@ -9,7 +9,6 @@ use super::Inbox;
 use crate::attached::SessionRef;
 use crate::command::{Command, Fence};
 use crate::error::SessionError;
-use crate::held_level;
 use crate::lookup::Lookup;
 use crate::query::{self, FetchBounds};
 use crate::queue::Fetched;
@@ -141,7 +140,7 @@ impl Inbox {
         self.inner.payloads.load(session.partition(), payload).await
     }
 
-    /// PUBREC arrived for QoS 2 messages, at most [`qos2_steps_max`](Self::qos2_steps_max). When this returns, PUBREL may be sent.
+    /// PUBREC arrived for QoS 2 messages, at most [`QOS2_STEPS_MAX`](crate::QOS2_STEPS_MAX). When this returns, PUBREL may be sent.
     pub async fn received(
         &self,
         session: &SessionRef,
@@ -167,11 +166,6 @@ impl Inbox {
             mark: Mark::Completed,
         };
         done(&self.command(session, command).await?)
-    }
-
-    /// How many steps of a session's QoS 2 handshakes one call may have.
-    pub fn qos2_steps_max(&self) -> usize {
-        held_level::qos2_steps_max(self.level())
     }
 
     /// Applies the steps with one command, so either all of them or none. Returns the reply to each.

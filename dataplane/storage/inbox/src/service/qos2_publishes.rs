@@ -10,7 +10,6 @@ use crate::attached::SessionRef;
 use crate::bounds::PACKET_IDS_MAX;
 use crate::command::{Command, Qos2Packet};
 use crate::error::SessionError;
-use crate::held_level;
 use crate::query;
 use crate::reply::Reply;
 use crate::rows::ReceivedRow;
@@ -31,7 +30,7 @@ impl Inbox {
         origin_in(&self.command(session, command).await?, session)
     }
 
-    /// The same for consecutive messages, at most [`qos2_steps_max`](Self::qos2_steps_max). They get their numbers in order, with one
+    /// The same for consecutive messages, at most [`QOS2_STEPS_MAX`](crate::QOS2_STEPS_MAX). They get their numbers in order, with one
     /// command. So no message has a smaller number than one that the client sent before it.
     pub async fn qos2_publishing_all(
         &self,
@@ -60,9 +59,6 @@ impl Inbox {
         id: PacketId,
         message: &Message,
     ) -> Result<PublishOrigin, SessionError> {
-        if !held_level::keeps_refused_publishes(self.level()) {
-            return self.qos2_publishing(session, id).await;
-        }
         let command = Command::PublishingAgain(self.qos2_packet(session, id, message)?);
         origin_in(&self.command(session, command).await?, session)
     }
@@ -92,7 +88,7 @@ impl Inbox {
         Ok(known.is_some_and(|known| known.state.is_repeated_by(|| checksum(message))))
     }
 
-    /// Every receiver has these messages, at most [`qos2_steps_max`](Self::qos2_steps_max). When this returns, PUBREC may be
+    /// Every receiver has these messages, at most [`QOS2_STEPS_MAX`](crate::QOS2_STEPS_MAX). When this returns, PUBREC may be
     /// sent. From now on they are not routed again.
     pub async fn qos2_received(
         &self,
@@ -116,14 +112,11 @@ impl Inbox {
         id: PacketId,
         message: &Message,
     ) -> Result<(), SessionError> {
-        if !held_level::keeps_refused_publishes(self.level()) {
-            return self.qos2_released(session, &[id]).await;
-        }
         let command = Command::PublishRefused(self.qos2_packet(session, id, message)?);
         done(&self.command(session, command).await?)
     }
 
-    /// PUBREL arrived for these messages, at most [`qos2_steps_max`](Self::qos2_steps_max). When this returns, their packet
+    /// PUBREL arrived for these messages, at most [`QOS2_STEPS_MAX`](crate::QOS2_STEPS_MAX). When this returns, their packet
     /// identifiers are free and PUBCOMP may be sent. Idempotent.
     pub async fn qos2_released(
         &self,

@@ -115,7 +115,7 @@ impl Queues<'_> {
             .await
     }
 
-    /// The same for any queue, with these bytes of each payload. It needs level 6.
+    /// The same for any queue, with these bytes of each payload.
     pub async fn read(
         self,
         tenant: TenantId,
@@ -135,7 +135,7 @@ impl Queues<'_> {
     }
 
     /// At most `limit` queues that are not empty. `after` is the [`FoundQueues::next`] of the page before. It reads in steps,
-    /// on another thread, and needs level 6.
+    /// on another thread.
     pub async fn find(
         self,
         tenant: TenantId,

@@ -34,7 +34,8 @@ impl Inbox {
         nodes: Arc<dyn Nodes>,
     ) -> Result<Self, OpenError> {
         let memory = Memory::default();
-        let store = engine.open_remote_store(StoreKind::Inbox, memory.maker(true), layout, None);
+        let store =
+            engine.open_remote_store(StoreKind::Inbox, memory.maker(engine, true), layout, None);
         Ok(Self::new(engine, store.await?, memory, Some(nodes)))
     }
 

@@ -7,7 +7,8 @@ mod sweep;
 use std::sync::atomic::Ordering;
 
 use bytes::Bytes;
-use tessera_mqtt::ClientId;
+use futures_util::future::BoxFuture;
+use tessera_mqtt::{ClientId, FilterSpec};
 use tessera_shard::{Proposal, Scope};
 use tessera_store_base::ExpiryRound;
 use tessera_store_base::payloads::first_payload_due;
@@ -16,6 +17,7 @@ use tessera_tenancy::TenantId;
 use self::review::Reviews;
 use self::sweep::Sweep;
 use super::Inbox;
+use super::lock_out::is_clock_outdated;
 use crate::command::Command;
 use crate::error::SessionError;
 use crate::full_scan::Position;
@@ -24,13 +26,24 @@ use crate::reply::Reply;
 use crate::scan::{due_sessions, first_due};
 use crate::session::Expired;
 
-pub use review::ShareMembers;
-
 /// Sessions of one tenant that one step ends. Then it is the next tenant's turn.
 const SESSIONS_PER_TURN: usize = 32;
 
 /// A round of ending sessions.
 pub(super) type Round = ExpiryRound<Position>;
+
+/// What the background work must know about tenants, and cannot read in this store.
+pub trait TenantFacts: Sync {
+    /// Whether the tenant's devices cannot connect. Its sessions do not expire meanwhile.
+    fn is_locked_out(&self, tenant: TenantId) -> bool;
+
+    /// `false` only if the shared subscription has had no member in any partition at some moment after the call.
+    fn may_have_members<'a>(
+        &'a self,
+        tenant: TenantId,
+        filter: &'a FilterSpec,
+    ) -> BoxFuture<'a, bool>;
+}
 
 /// The background work that ends sessions and sets them offline. See [`Inbox::upkeep`].
 #[derive(Debug, Clone, Copy)]
@@ -45,7 +58,11 @@ impl Upkeep<'_> {
     ///
     /// It also sets sessions offline whose owner is gone without a detach. In the first round these
     /// are all sessions that a former process of this node left online.
-    pub async fn expire(self, now_ms: u64) -> Result<Expired, SessionError> {
+    pub async fn expire(
+        self,
+        now_ms: u64,
+        facts: &dyn TenantFacts,
+    ) -> Result<Expired, SessionError> {
         let mut round = self.inbox.inner.round.lock().await;
         let mut expired = Expired::default();
         let sweep = Sweep { inbox: self.inbox };
@@ -54,7 +71,7 @@ impl Upkeep<'_> {
         if round.is_over() {
             let inbox = self.inbox;
             round.push(inbox.take_led(&inbox.inner.due, now_ms, |rows, tenant| {
-                match inbox.lock_outs().is_clock_outdated(rows, tenant)? {
+                match is_clock_outdated(rows, tenant, facts)? {
                     true => Ok(Some(0)),
                     false => first_due(rows, tenant),
                 }
@@ -64,7 +81,10 @@ impl Upkeep<'_> {
             let Some(tenant) = round.pop() else {
                 break;
             };
-            match self.expire_tenant(tenant, now_ms, &mut expired).await {
+            match self
+                .expire_tenant(tenant, now_ms, facts, &mut expired)
+                .await
+            {
                 Ok(true) => round.push([tenant]),
                 Ok(false) => {}
                 Err(error) => {
@@ -83,23 +103,17 @@ impl Upkeep<'_> {
         full_scan_due.store(true, Ordering::Release);
     }
 
-    /// Says where the members of shared subscriptions are found. Until then, the messages that wait for those of a spread
-    /// tenant are kept. The first call counts.
-    pub fn find_members_in(self, members: impl ShareMembers + 'static) {
-        let share_members = &self.inbox.inner.share_members;
-        share_members.get_or_init(|| Box::new(members));
-    }
-
     /// One turn of a tenant. `true`: it made progress, and there is more to do.
     async fn expire_tenant(
         self,
         tenant: TenantId,
         now_ms: u64,
+        facts: &dyn TenantFacts,
         expired: &mut Expired,
     ) -> Result<bool, SessionError> {
         self.inbox
             .lock_outs()
-            .reconcile_clock(tenant, now_ms)
+            .reconcile_clock(tenant, facts, now_ms)
             .await?;
         let shard = self.inbox.shard(tenant);
         if shard
@@ -129,7 +143,10 @@ impl Upkeep<'_> {
             progress |= self.inbox.propose(tenant, Command::RemoveParts).await? == Reply::More;
         }
         if tenant.is_partition() {
-            let reviews = Reviews { inbox: self.inbox };
+            let reviews = Reviews {
+                inbox: self.inbox,
+                facts,
+            };
             progress |= Box::pin(reviews.run(tenant, now_ms)).await?;
         }
         let Some(due_ms) = shard.read(|rows| first_due(rows, tenant))? else {

@@ -9,7 +9,6 @@ use super::owner::done;
 use crate::attached::SessionRef;
 use crate::command::Command;
 use crate::error::SessionError;
-use crate::held_level;
 use crate::lookup::Lookup;
 use crate::reply::Reply;
 use crate::scan::{armed_will, due_wills, earlier_wills, first_will_due};
@@ -110,7 +109,7 @@ impl Wills<'_> {
     /// A CONNECT that came in time may still be on its way to the shard. If it cancelled a will that some receivers have
     /// already, the new connection would not wait for the others.
     pub async fn claim(self, will: &DueWill) -> Result<bool, SessionError> {
-        if !will.is_cancellable || !held_level::holds_wills(self.inbox.level()) {
+        if !will.is_cancellable {
             return Ok(true);
         }
         let (client, number) = (will.client.as_bytes(), will.number.0);

@@ -115,9 +115,9 @@ async fn a_large_message_is_restored_and_a_backup_without_all_its_parts_is_refus
     let check = |pages: &[Vec<u8>]| {
         let mut check = SessionsCheck::default();
         pages.iter().try_for_each(|page| check.add(page))?;
-        check.finish().map(|()| check.has_large_payloads())
+        check.finish()
     };
-    assert_eq!(check(&pages), Ok(true));
+    assert_eq!(check(&pages), Ok(()));
     assert_eq!(check(&pages[..pages.len() - 1]), Err(BadSessions::Blocks));
     for page in &pages {
         node.inbox().backups().load(tenant(2), page).await.unwrap();

@@ -5,11 +5,12 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, AtomicU64, AtomicUsize, Ordering};
 use std::time::Duration;
 
+use futures_util::future::BoxFuture;
 use parking_lot::Mutex;
 use tessera_inbox::{
     AttachRequest, Attached, EndedSession, Inbox, InsertOutcome, InsertRequest, LiveGrant,
     NewSubscription, Owner, PublishOrigin, QueueBounds, SessionIncarnation, SessionKind,
-    SessionRef, StoredSubscription, Target,
+    SessionRef, StoredSubscription, Target, TenantFacts,
 };
 use tessera_mqtt::{
     ClientId, FilterSpec, Message, PacketId, Qos, SubscriptionOptions, TopicName, Will,
@@ -24,10 +25,26 @@ pub(crate) const HOUR: SessionKind = SessionKind::Persistent {
     expiry_seconds: 3_600,
 };
 
+/// No tenant is spread.
+pub(crate) struct Facts {
+    pub(crate) is_locked_out: bool,
+}
+
+impl TenantFacts for Facts {
+    fn is_locked_out(&self, _tenant: TenantId) -> bool {
+        self.is_locked_out
+    }
+
+    fn may_have_members<'a>(&'a self, _: TenantId, _: &'a FilterSpec) -> BoxFuture<'a, bool> {
+        Box::pin(async { true })
+    }
+}
+
 /// A folder and its process, which may end and start again.
 pub(crate) struct Node {
     folder: tempfile::TempDir,
     lives: u64,
+    pub(crate) facts: Facts,
     clock_ms: Arc<AtomicU64>,
     capacity: Capacity,
     running: Option<(Engine, Inbox)>,
@@ -42,6 +59,9 @@ impl Node {
         let mut node = Self {
             folder: tempfile::tempdir().unwrap(),
             lives: 0,
+            facts: Facts {
+                is_locked_out: false,
+            },
             clock_ms: Arc::new(AtomicU64::new(1_000_000)),
             capacity,
             running: None,
@@ -197,7 +217,12 @@ impl Node {
     pub(crate) async fn expire(&self) -> (usize, usize) {
         let mut sessions = 0;
         loop {
-            let expired = self.inbox().upkeep().expire(self.now_ms()).await.unwrap();
+            let expired = self
+                .inbox()
+                .upkeep()
+                .expire(self.now_ms(), &self.facts)
+                .await
+                .unwrap();
             sessions += expired.sessions;
             if !expired.more {
                 return (sessions, self.remove_ended().await);

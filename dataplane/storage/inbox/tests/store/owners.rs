@@ -286,7 +286,12 @@ async fn whoever_ends_a_session_learns_why() {
     node.wait(1_000);
     let mut clients = Vec::new();
     loop {
-        let expired = node.inbox().upkeep().expire(node.now_ms()).await.unwrap();
+        let expired = node
+            .inbox()
+            .upkeep()
+            .expire(node.now_ms(), &node.facts)
+            .await
+            .unwrap();
         clients.extend(expired.clients);
         if !expired.more {
             break;

@@ -273,21 +273,19 @@ async fn a_waiting_will_is_announced() {
 async fn a_lock_out_pauses_expiry_across_restarts_and_its_end_is_found_without_a_notice() {
     const MINUTE_MS: u64 = 60_000;
     let mut node = Node::start().await;
-    node.inbox().lock_outs().pause_expiry_while(|_| true);
+    node.facts.is_locked_out = true;
     let client = node.attach(tenant(1), "c", HOUR).await;
     node.inbox()
         .detach(client.session(), None, WillEnd::Dropped)
         .await
         .unwrap();
     node.wait(20 * MINUTE_MS);
-    node.inbox().lock_outs().note_changed(tenant(1));
+    node.inbox().lock_outs().note_changed(tenant(1), true);
     assert_eq!(node.expire().await.0, 0);
     for is_locked_out in [true, false] {
         node.wait(1_000 * MINUTE_MS);
         node.restart().await;
-        node.inbox()
-            .lock_outs()
-            .pause_expiry_while(move |_| is_locked_out);
+        node.facts.is_locked_out = is_locked_out;
         assert_eq!(node.expire().await.0, 0);
     }
     node.wait(39 * MINUTE_MS);

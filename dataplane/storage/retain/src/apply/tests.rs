@@ -217,7 +217,7 @@ fn a_step_of_expiry_is_bounded() {
 fn a_due_time_is_noted_when_readers_see_the_message() {
     let mut rows = MemoryRows::default();
     let due = Arc::new(DueTenants::default());
-    let machine = Machine::new(Arc::clone(&due));
+    let machine = Machine::new(Arc::clone(&due), true);
     let scope = Scope::Tenant(tenant(1));
     for (name, expiry_seconds) in [("a", Some(2)), ("b", Some(1)), ("c", None)] {
         let message = message(name, "1", expiry_seconds);
@@ -281,7 +281,7 @@ fn bounds_refuse_what_takes_more_and_nothing_else() {
 #[test]
 fn a_command_that_cannot_be_read_changes_nothing() {
     let mut rows = MemoryRows::default();
-    let machine = Machine::new(Arc::default());
+    let machine = Machine::new(Arc::default(), true);
     let body = encode_body(&message("t", "1", None), WRITER, Duration::ZERO);
     let bad = [
         Command::Put {
@@ -433,36 +433,9 @@ proptest! {
                 .collect();
             prop_assert_eq!(matching(&rows, tenant(whose), &filter, limit, now_ms), expected);
         }
-        check_figures(&rows, now_ms);
-    }
+        for whose in 0..2 {
+ invariants::assert_invariants(&rows, tenant(whose)).unwrap();
 }
-
-/// The figures are the sums of the rows, and everything that has a time is found by it.
-fn check_figures(rows: &MemoryRows, now_ms: u64) {
-    for whose in 0..2 {
-        let mut sums = TenantFigures::default();
-        let mut dues = 0;
-        for (key, value) in &rows.0 {
-            match Row::parse(key).unwrap() {
-                (of, Row::Message { path }) if of == tenant(whose) => {
-                    sums.messages += 1;
-                    sums.bytes += cost(path, value);
-                    let (stored_at_ms, body) = split_value(value).unwrap();
-                    dues += usize::from(due_of(body, stored_at_ms).unwrap().is_some());
-                }
-                (of, Row::Due { .. }) if of == tenant(whose) => dues = dues.wrapping_sub(1),
-                _ => {}
-            }
-        }
-        assert_eq!(
-            query::figures(rows, tenant(whose)).unwrap(),
-            sums,
-            "at {now_ms}"
-        );
-        assert_eq!(
-            dues, 0,
-            "a due row for each message with an expiry, and no other"
-        );
     }
 }
 

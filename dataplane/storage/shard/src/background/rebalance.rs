@@ -19,7 +19,6 @@ use tokio::time::{Instant, sleep, timeout};
 
 use self::plan::{Planner, Weight, WeightedNode};
 use crate::figures::work::WORK_PER_COMMAND;
-use crate::held_level;
 use crate::layout::{Layout, NodePlacement, Reassignments};
 use crate::network::link::NodeLink;
 use crate::options::Rebalancing;
@@ -106,8 +105,7 @@ impl Rebalancer {
     /// Makes this node able to report. `None`: it must not take part.
     async fn prepare(&self) -> Option<()> {
         let engine = self.engine.upgrade()?;
-        let level = &engine.setup.options.level;
-        if !held_level::rebalances(level) || engine.stores.lock().is_stopping {
+        if engine.stores.lock().is_stopping {
             return None;
         }
         let replicas = engine.replicas();

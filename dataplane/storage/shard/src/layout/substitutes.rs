@@ -109,7 +109,7 @@ pub(super) fn first_three(ranking: &[NodeId]) -> &[NodeId] {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::layout::{PlacementState, Reassignments, Replication};
+    use crate::layout::{PlacementState, Reassignments};
 
     const SLOT: Slot = Slot(70);
 
@@ -128,7 +128,7 @@ mod tests {
     }
 
     fn holders(placements: &[NodePlacement]) -> Vec<NodeId> {
-        let layout = Layout::new(placements.to_vec(), Replication::BySlice);
+        let layout = Layout::new(placements.to_vec());
         layout.choose_among(Role::Inbox, SLOT.into(), |_| true)
     }
 
@@ -144,14 +144,14 @@ mod tests {
     #[test]
     fn a_substitute_takes_the_place_of_its_owner_in_one_slot_and_devices_stay() {
         let mut placements = placements();
-        let before = Layout::new(placements.clone(), Replication::BySlice);
+        let before = Layout::new(placements.clone());
         let mut expected = holders(&placements);
         let (owner, to) = (expected[1], other_in_zone(expected[1]));
         reassign(&mut placements, owner, to);
         expected[1] = to;
         assert_eq!(holders(&placements), expected);
 
-        let after = Layout::new(placements, Replication::BySlice);
+        let after = Layout::new(placements);
         assert_eq!(after.holder(owner, SLOT), Some(to));
         assert_eq!(after.holder(to, SLOT), None);
         for slot in Slot::all() {
@@ -177,7 +177,7 @@ mod tests {
             placements.get_mut(at).into_iter().for_each(change);
             let owner = holders(&placements)[0];
             reassign(&mut placements, owner, to);
-            Layout::new(placements, Replication::BySlice).reassigned_slots()
+            Layout::new(placements).reassigned_slots()
         };
         let peer = other_in_zone(owners[0]);
         assert_eq!(with(peer, |_| {}), 1);

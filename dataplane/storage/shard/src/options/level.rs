@@ -3,11 +3,11 @@
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU16, Ordering};
 
-use tessera_tenancy::{ClusterLevel, StoredForm};
+use tessera_tenancy::ClusterLevel;
 
 /// The level of the cluster, as far as this node has heard. All clones show the same level.
 ///
-/// It decides only what the node may send and store. The node accepts everything that it can read, because another node may
+/// It decides only what the node may store. The node accepts everything that it can read, because another node may
 /// have heard of a higher level first.
 #[derive(Debug, Clone)]
 pub struct KnownLevel(Arc<AtomicU16>);
@@ -21,11 +21,6 @@ impl KnownLevel {
     /// Whether all members can read what needs this level.
     pub fn allows(&self, needed: ClusterLevel) -> bool {
         self.0.load(Ordering::Relaxed) >= needed.0
-    }
-
-    /// Whether the cluster is not held below the level of this form.
-    pub fn may_store(&self, form: StoredForm) -> bool {
-        self.allows(form.level())
     }
 
     /// Raises the level. A lower one has no effect.

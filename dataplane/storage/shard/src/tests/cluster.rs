@@ -157,6 +157,7 @@ impl Cluster {
             options.clock = Arc::new(move || u64::try_from(begun.elapsed().as_millis()).unwrap());
             options.environment = Environment {
                 workers: Workers::Tasks,
+                asserts_invariants: true,
                 disk: Some(Arc::new(simulated.disks[&node].clone())),
                 random: Some(Arc::clone(&simulated.random)),
             };

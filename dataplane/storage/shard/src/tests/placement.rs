@@ -15,8 +15,8 @@ use super::determinism::simulate;
 use super::kit::open_store;
 use crate::wire::{Envelope, Request};
 use crate::{
-    Engine, EngineOptions, Faults, Layout, Members, NodePlacement, PlacementState, Replication,
-    ShardStatus, Slot,
+    Engine, EngineOptions, Faults, Layout, Members, NodePlacement, PlacementState, ShardStatus,
+    Slot,
 };
 
 /// One tenant in each of four ranges.
@@ -84,10 +84,7 @@ impl PlacedCluster {
                 is_reachable: state != PlacementState::Removed,
                 ..NodePlacement::active(node)
             };
-            *layout = Arc::new(Layout::new(
-                others.chain([changed]).collect(),
-                Replication::BySlice,
-            ));
+            *layout = Arc::new(Layout::new(others.chain([changed]).collect()));
         });
     }
 

@@ -11,7 +11,7 @@ use tokio::time::{Instant, sleep};
 use super::cluster::{Cluster, REBALANCING, until};
 use super::determinism::simulate;
 use super::kit::{FILL, key_of, tenant};
-use crate::{Layout, NodePlacement, Reassignments, Replication, Role, Slot};
+use crate::{Layout, NodePlacement, Reassignments, Role, Slot};
 
 const NODES: [u64; 6] = [1, 2, 3, 4, 5, 6];
 /// They are in the two halves of the first slice.
@@ -29,7 +29,7 @@ impl Stores {
             roles: vec![Role::Inbox],
             ..NodePlacement::active(NodeId(node))
         });
-        let layout = Layout::new(placements.to_vec(), Replication::BySlice);
+        let layout = Layout::new(placements.to_vec());
         let (mut cluster, layout) = (
             Cluster::simulated(seed),
             watch::Sender::new(Arc::new(layout)),
@@ -88,7 +88,7 @@ fn announce(layout: &watch::Sender<Arc<Layout>>, owner: NodeId, new: &Reassignme
         let mut placements = layout.placements().to_vec();
         let own = placements.iter_mut().find(|one| one.node == owner);
         own.unwrap().reassignments.clone_from(new);
-        *layout = Arc::new(Layout::new(placements, Replication::BySlice));
+        *layout = Arc::new(Layout::new(placements));
     });
 }
 

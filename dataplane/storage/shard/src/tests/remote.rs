@@ -18,8 +18,8 @@ use super::kit::{Counters, FILL, LARGE_NOTICE, key_of, tenant};
 use crate::wire::{RemoteRequest, Request};
 use crate::{
     Capacity, DiskState, DiskUse, Engine, Faults, Freshness, KeyRange, Layout, NodePlacement,
-    PlacementGroups, ProposeError, Query, ReadError, Replication, Rows, Store, StoreKind, Subject,
-    Submission, Watcher,
+    PlacementGroups, ProposeError, Query, ReadError, Rows, Store, StoreKind, Subject, Submission,
+    Watcher,
 };
 
 const NODES: [u64; 3] = [1, 2, 3];
@@ -58,7 +58,7 @@ fn layout(has_remote: bool) -> Arc<Layout> {
     let permanent = NODES.map(NodeId).map(NodePlacement::active);
     let remote = has_remote.then(|| NodePlacement::ephemeral(NodeId(REMOTE)));
     let all = permanent.into_iter().chain(remote).collect();
-    Arc::new(Layout::new(all, Replication::BySlice))
+    Arc::new(Layout::new(all))
 }
 
 impl WithRemote {

@@ -9,14 +9,11 @@ use std::task::{Context, Poll};
 use bytes::Bytes;
 use futures_util::future::{BoxFuture, try_join_all};
 use parking_lot::Mutex;
-use tessera_shard::{
-    DiskUse, KnownLevel, Proposal, ProposeError, StateMachine, Store, StoreKind, Submission,
-};
+use tessera_shard::{DiskUse, Proposal, ProposeError, StateMachine, Store, StoreKind, Submission};
 use tessera_tenancy::TenantId;
 
 use super::apply::{Fence, SessionStamp, is_fenced};
 use crate::erase::tenant_span;
-use crate::held_level;
 
 /// Fences that a node without a replica remembers. If it has forgotten one, it stores it again.
 const REMEMBERED_MAX: usize = 256;
@@ -27,7 +24,6 @@ pub struct Fences(Arc<Inner>);
 
 struct Inner {
     store: Box<dyn AnyStore>,
-    level: KnownLevel,
     kind: StoreKind,
     stamp_of: OnceLock<Box<dyn Fn(TenantId) -> SessionStamp + Send + Sync>>,
     /// The last fences that this node has stored where it cannot look for them in a replica.
@@ -38,7 +34,6 @@ impl Fences {
     /// For a store whose state machine calls [`admit`](super::admit), and never answers with no bytes itself.
     pub fn new<M: StateMachine>(store: Store<M>) -> Self {
         Self(Arc::new(Inner {
-            level: store.level().clone(),
             kind: store.kind(),
             store: Box::new(store),
             stamp_of: OnceLock::new(),
@@ -52,15 +47,10 @@ impl Fences {
         self.0.stamp_of.get_or_init(|| Box::new(stamp_of));
     }
 
-    /// Whether all nodes of the cluster can read stamps and fences.
-    pub fn is_enabled(&self) -> bool {
-        held_level::has_fences(&self.0.level)
-    }
-
     /// Submits a command that must not take effect once this node's present session is fenced. It keeps its order with
     /// all other commands of the tenant.
     pub fn submit(&self, tenant: TenantId, mut submission: Submission) -> StampedProposal {
-        if let Some(stamp_of) = self.0.stamp_of.get().filter(|_| self.is_enabled()) {
+        if let Some(stamp_of) = self.0.stamp_of.get() {
             submission.command = stamp_of(tenant.whole()).on(&submission.command);
         }
         StampedProposal(self.0.store.submit(tenant, submission))
@@ -85,7 +75,7 @@ impl Fences {
             || self.0.remembered.lock().iter().any(refuses)
     }
 
-    /// Stores a fence in all shards with rows of the tenant. Only if [`is_enabled`](Self::is_enabled).
+    /// Stores a fence in all shards with rows of the tenant.
     pub async fn fence(&self, tenant: TenantId, fence: &Fence) -> Result<(), ProposeError> {
         // Sessions cannot end without it, and ending them frees space.
         let submit = |id| {

@@ -12,7 +12,6 @@ pub struct PayloadsCheck {
     references: u64,
     /// The payload whose parts come next, the index of the next one, and the bytes that are missing.
     incomplete: Option<(PayloadId, u16, usize)>,
-    has_rows: bool,
 }
 
 impl PayloadsCheck {
@@ -23,7 +22,6 @@ impl PayloadsCheck {
 
     /// Checks the next row for which [`is_payload_key`](super::is_payload_key) holds. `None`: it is not what has to come.
     pub fn add_row(&mut self, key: &[u8], value: &[u8]) -> Option<()> {
-        self.has_rows = true;
         match (Row::parse(key)?, self.incomplete.take()) {
             (Row::Due { .. }, None) => Some(()),
             (Row::Head(id), None) => {
@@ -51,11 +49,6 @@ impl PayloadsCheck {
     /// Whether all that was added fits together.
     pub const fn is_complete(&self) -> bool {
         self.references == 0 && self.incomplete.is_none()
-    }
-
-    /// Whether there was a row of a large payload.
-    pub const fn has_rows(&self) -> bool {
-        self.has_rows
     }
 
     fn hash(&self, payload: PayloadRef) -> u64 {

@@ -164,7 +164,7 @@ pub(super) fn advice(cluster: &Cluster) -> Vec<String> {
     let possible = present(cluster).map(|member| member.level_max).min();
     if let Some(level) = possible.filter(|level| *level > cluster.level) {
         advice.push(format!(
-            "All nodes can work at level {level}: see `tessera cluster raise-level`."
+            "The cluster rises to level {level} a day after the last upgrade, or with `tessera cluster raise-level`."
         ));
     }
     advice

@@ -107,7 +107,7 @@ function ofVersions(cluster: Cluster): Finding[] {
   const level = reachableLevel(cluster);
   if (level === undefined) return [];
   const advice =
-    "All nodes support this level, and some features require it. After raising it, you cannot roll back to the previous version.";
+    "All nodes support this level. It rises by itself a day after the last upgrade. Then you cannot roll back to the previous version.";
   return [{ tone: "info", title: `The cluster can be raised to level ${level}`, advice, place: CLUSTER_PAGE }];
 }
 

@@ -11,9 +11,9 @@ export function Maintenance({ cluster }: { cluster: Cluster }): ReactNode {
     <Section title="Maintenance">
       <div className="divide-y rounded-lg border">
         <Task title={`Cluster level ${cluster.level}`} action={level !== undefined && <RaiseButton level={level} />}>
-          Controls which features and storage formats are enabled.{" "}
+          Controls which storage formats are enabled.{" "}
           {level === undefined
-            ? "You can raise it once all nodes support a higher level."
+            ? "It rises by itself a day after all nodes support a higher level."
             : `All nodes support level ${level}.`}
         </Task>
         <Task title="Cluster key" action={<ReplaceKeyButton />}>

@@ -8,11 +8,11 @@ use tessera_tenancy::LimitCode;
 use tokio::time::timeout;
 
 use super::submit_batches;
-use crate::outbox::bounds::retain_bounds;
 use crate::state::FrontendState;
 use crate::tenant::Tenant;
 use crate::tenant::allowance::{STEPS, Total, size_for};
 use crate::tenant::eviction::evicts_above;
+use crate::tenant::store_bounds::retain_bounds;
 
 /// About what a store counts for a message besides its topic, properties and payload.
 const OVERHEAD_BYTES: u64 = 64;
@@ -43,7 +43,7 @@ pub(crate) fn items_per_step(
 
 /// How many queues may get a message at once.
 pub(crate) fn copies_per_step(state: &FrontendState, tenant: &Tenant, message: &Message) -> usize {
-    let Some(limit) = limit_of(state, tenant, Total::SessionBytes) else {
+    let Some(limit) = limit_of(tenant, Total::SessionBytes) else {
         return usize::MAX;
     };
     let used = state
@@ -64,19 +64,19 @@ pub(super) fn cost_of(message: &Message) -> u64 {
 }
 
 fn allowance_of(state: &FrontendState, tenant: &Tenant, total: Total) -> Option<u64> {
-    let limit = limit_of(state, tenant, total)?;
+    let limit = limit_of(tenant, total)?;
     let nodes = state.dist.live_sessions(tenant.id).unwrap_or_default();
     Some(size_for(limit, nodes.len()))
 }
 
 /// `None`: the total needs no allowance.
-fn limit_of(state: &FrontendState, tenant: &Tenant, total: Total) -> Option<u64> {
+fn limit_of(tenant: &Tenant, total: Total) -> Option<u64> {
     let limits = &tenant.limits;
     match total {
         Total::RetainedMessages => Some(retain_bounds(limits).messages_max),
         Total::RetainedBytes => Some(retain_bounds(limits).bytes_max),
         // An eviction reads all partitions, and removes the excess.
-        Total::SessionBytes if evicts_above(limits, &state.level).is_some() => None,
+        Total::SessionBytes if evicts_above(limits).is_some() => None,
         Total::SessionBytes => limits.limit(LimitCode::SessionBytes),
         Total::Subscriptions => limits.limit(LimitCode::Subscriptions),
     }

@@ -4,8 +4,8 @@ use tessera_store_base::{ToBackup, row_in_page};
 
 use super::*;
 use crate::backup::{
-    BadSessions, SessionsCheck, to_backup, to_backup_with_wills, to_conversion, with_times_shifted,
-    with_wills_shifted, without_received,
+    BadSessions, SessionsCheck, to_backup, to_conversion, with_times_shifted, with_wills_shifted,
+    without_received,
 };
 use crate::division::Division;
 use crate::event_log::keys::is_log_key;
@@ -40,7 +40,7 @@ impl World {
             .filter(|key| key.starts_with(whose.as_bytes()));
         let has_log = own.any(|key| is_log_key(key));
         assert_eq!(check(&pages).is_ok(), !has_log, "a restore takes no log");
-        let with_wills = self.export(whose, to_backup_with_wills);
+        let with_wills = self.backup(whose);
         let shift = |page: &Vec<u8>| with_wills_shifted(page, 7).unwrap();
         assert_eq!(check(&Vec::from_iter(with_wills.iter().map(shift))), Ok(()));
         pages.iter().for_each(|page| division.count(page).unwrap());
@@ -53,7 +53,7 @@ impl World {
         for id in spread.with_partitions() {
             world.apply(id, &Command::FinishLoad);
         }
-        invariants::check(&world.rows);
+        check_invariants(&world.rows);
         for (of, row) in self.rows.0.keys().filter_map(|key| Row::parse(key)) {
             if let (true, Row::Session { client }) = (of == whose, row) {
                 let after = world.session_of(spread.partition_of(client), client);
@@ -257,7 +257,7 @@ fn a_division_counts_the_members_of_each_partition_and_fills_several_pages() {
     let (mut world, spread) = world.divided(tenant(1));
     let removed = Vec::from_iter(spread.partitions().flat_map(|id| world.remove_ended(id)));
     assert_eq!(removed, ["$share/group/t"]);
-    invariants::check(&world.rows);
+    check_invariants(&world.rows);
 }
 
 #[test]

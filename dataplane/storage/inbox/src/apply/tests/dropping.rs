@@ -93,7 +93,7 @@ fn only_the_present_owner_can_say_which_dropped_messages_need_no_pubrel() {
         }
         assert_eq!(released(&world, &a), expected, "{owner:?}");
         assert_eq!(world.queue(&a), [(3, "m".to_owned())]);
-        invariants::check(&world.rows);
+        check_invariants(&world.rows);
     }
 }
 
@@ -118,7 +118,7 @@ fn a_long_queue_is_dropped_in_bounded_steps_and_leaves_no_block() {
         world.apply(tenant(1), &dropping(&a, u64::MAX, None));
         let rows = (before.0 - batches(&world)) + (released(&world, &a).len() - before.1);
         assert!((1..=REMOVED_ROWS_MAX + 1).contains(&rows), "{rows}");
-        invariants::check(&world.rows);
+        check_invariants(&world.rows);
     }
     assert_eq!(blocks(&world), 0);
     assert_eq!(

@@ -401,7 +401,7 @@ fn a_closed_log_is_hidden_at_once_and_removed_in_steps_beside_a_new_one() {
     world.log_end(&old);
     world.trim(WIDE);
     assert!(world.rows.0.keys().eq([&Row::Tenant.key(tenant(1))]));
-    invariants::check(&world.rows);
+    check_invariants(&world.rows);
 }
 
 #[test]
@@ -467,7 +467,7 @@ fn a_queue_stores_an_event_once_and_a_backup_has_nothing_of_the_log() {
         rows_of(&world, |row| matches!(row, Row::Publisher { .. })),
         0
     );
-    invariants::check(&world.rows);
+    check_invariants(&world.rows);
     world.time_ms += 1;
     assert!(world.connect(transient("next")).connection > live.connection + 1);
 }

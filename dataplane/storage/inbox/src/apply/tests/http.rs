@@ -1,10 +1,9 @@
 //! The sessions and registrations of HTTP requests take no place from devices.
 
-use tessera_store_base::{NodeSession, row_in_page};
+use tessera_store_base::NodeSession;
 use tessera_tenancy::{NodeId, encode_hex};
 
 use super::*;
-use crate::backup::{SessionsCheck, to_backup};
 use crate::rows::TenantRow;
 use crate::session::TenantFigures;
 use crate::tenant_bounds::TenantBounds;
@@ -134,21 +133,4 @@ fn the_command_and_the_counters_have_the_bytes_of_level_5() {
         "0100000000000000000000000001000203"
     );
     assert_eq!(TenantRow::decode(&row.encode()), Some(row));
-}
-
-#[test]
-fn a_backup_with_sessions_of_http_requests_needs_level_5() {
-    for (http_sessions, is_needed) in [(0, false), (1, true)] {
-        let row = TenantRow {
-            sessions: 1,
-            http_sessions,
-            ..TenantRow::default()
-        };
-        let saved = to_backup(&Row::Tenant.key(tenant(1)), &row.encode())
-            .unwrap()
-            .unwrap();
-        let mut check = SessionsCheck::default();
-        check.add(&row_in_page(&saved)).unwrap();
-        assert_eq!(check.needs_level_5(), is_needed);
-    }
 }

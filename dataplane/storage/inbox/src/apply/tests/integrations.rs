@@ -1,12 +1,10 @@
 //! The rows and commands of integrations. The front end's tests have what consumers see.
 
-use tessera_store_base::row_in_page;
 use tessera_tenancy::integration::consumer_client_id;
 use tessera_tenancy::{ObjectId, encode_hex};
 
 use super::http::stored;
 use super::*;
-use crate::backup::{SessionsCheck, to_backup};
 use crate::body::encode_stamped_body;
 use crate::command::IntegrationCommand;
 use crate::integration::{IntegrationRow, ManagedRow, StoredIntegration};
@@ -87,7 +85,7 @@ fn drops_outside_of_the_queues_are_added_and_leave_no_row_of_a_deleted_tenant() 
 }
 
 #[test]
-fn a_backup_keeps_stamps_and_drops_and_needs_level_5() {
+fn a_backup_keeps_stamps_and_drops() {
     let (mut world, owned) = overflowed();
     world.apply(tenant(1), &settle(owned.fence(), 2, 1));
     let figures = query::figures(&world.rows, tenant(1)).unwrap();
@@ -98,14 +96,10 @@ fn a_backup_keeps_stamps_and_drops_and_needs_level_5() {
         world.fetch(&owned, 0).messages[0].stamp,
         Some(vec![3].into())
     );
-    let (key, mut check) = (Row::Tenant.key(tenant(1)), SessionsCheck::default());
-    let saved = to_backup(&key, &world.rows.0[&key]).unwrap().unwrap();
-    check.add(&row_in_page(&saved)).unwrap();
-    assert!(check.needs_level_5());
 }
 
 #[test]
-fn a_reserved_name_changes_nothing_in_the_commands_of_older_nodes() {
+fn a_reserved_name_changes_nothing_in_the_commands_of_older_releases() {
     let mut world = World::new();
     let (owned, _) = world.attach(tenant(1), &consumer_client_id(ID, 0), false);
     subscribe(&mut world, &owned, "t");
@@ -120,7 +114,7 @@ fn a_reserved_name_changes_nothing_in_the_commands_of_older_nodes() {
     ));
     let row = TenantRow::decode(&world.rows.0[&Row::Tenant.key(tenant(1))]).unwrap();
     assert_eq!(
-        (row.sessions, row.subscriptions, row.needs_level_5()),
+        (row.sessions, row.subscriptions, row.has_had_integrations),
         (1, 1, false)
     );
 }

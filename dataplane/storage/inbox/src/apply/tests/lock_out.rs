@@ -54,7 +54,7 @@ fn a_session_ends_later_by_exactly_the_pauses_of_its_own_tenant() {
     assert_eq!(apply_at(&mut world, 208_999, &expire), Reply::Done);
     assert!(world.clone().attach(tenant(1), "a", false).1);
     assert_eq!(apply_at(&mut world, 209_000, &expire), Reply::Ended);
-    invariants::check(&world.rows);
+    check_invariants(&world.rows);
 }
 
 #[test]

@@ -32,7 +32,7 @@ fn an_entry_of_many_messages_is_one_batch_and_few_blocks() {
         "a batch for each queue, not for each message"
     );
     assert_eq!(blocks(&world), 2, "8 KiB in a block");
-    invariants::check(&world.rows);
+    check_invariants(&world.rows);
     world.insert(&a, "next entry");
     assert_eq!((batches(&world), blocks(&world)), (3, 3));
 }
@@ -64,7 +64,7 @@ fn a_body_is_removed_with_the_last_batch_that_refers_to_it() {
     assert_eq!(blocks(&world), 1);
     assert_eq!(acknowledge(&mut world, &b), Reply::Done);
     assert_eq!(blocks(&world), 0);
-    invariants::check(&world.rows);
+    check_invariants(&world.rows);
 }
 
 #[test]
@@ -85,7 +85,7 @@ fn a_large_body_has_a_block_of_its_own() {
     }
     assert_eq!((batches(&world), blocks(&world)), (1, 3));
     assert_eq!(world.queue(&a).len(), 3);
-    invariants::check(&world.rows);
+    check_invariants(&world.rows);
 }
 
 #[test]
@@ -189,12 +189,12 @@ fn many_acknowledgements_go_in_steps() {
     };
     let mut steps = 1;
     while world.apply(tenant(1), &acknowledge) == Reply::More {
-        invariants::check(&world.rows);
+        check_invariants(&world.rows);
         steps += 1;
     }
     assert_eq!(steps, count.div_ceil(REMOVED_BLOCKS_MAX));
     assert_eq!((batches(&world), blocks(&world)), (0, 0));
-    invariants::check(&world.rows);
+    check_invariants(&world.rows);
 }
 
 #[test]
@@ -215,7 +215,7 @@ fn the_acknowledgements_of_many_sessions_go_in_steps_and_leave_former_owners_out
     let acknowledge = Command::AcknowledgeAll(all.collect());
     for expected in [Reply::More, Reply::Done, Reply::Done] {
         assert_eq!(world.apply(tenant(1), &acknowledge), expected);
-        invariants::check(&world.rows);
+        check_invariants(&world.rows);
     }
     assert_eq!(batches(&world), REMOVED_BLOCKS_MAX);
     assert_eq!(world.fetch(&next_owner, 0).messages[0].sequence, 0);
@@ -397,7 +397,7 @@ fn a_publish_that_is_tried_again_is_stored_once() {
         world.rows.0[&publisher].len() < 8,
         "what is settled is forgotten"
     );
-    invariants::check(&world.rows);
+    check_invariants(&world.rows);
 }
 
 #[test]
@@ -424,14 +424,14 @@ fn steps_are_bounded_by_blocks_too() {
         below: u64::MAX,
     };
     assert_eq!(world.apply(tenant(1), &acknowledge), Reply::More);
-    invariants::check(&world.rows);
+    check_invariants(&world.rows);
     let outcome = world.attach_as(tenant(1), "a", OWN, true, 60);
     assert!(
         matches!(outcome, AttachOutcome::Owned { .. }),
         "the rest is one step"
     );
     assert_eq!(blocks(&world), 0);
-    invariants::check(&world.rows);
+    check_invariants(&world.rows);
 }
 
 #[test]
@@ -465,7 +465,7 @@ fn a_queue_shrinks_in_steps_to_a_much_lower_limit() {
         }
     );
     assert_eq!(world.queue(&a).len(), 1);
-    invariants::check(&world.rows);
+    check_invariants(&world.rows);
 }
 
 #[test]

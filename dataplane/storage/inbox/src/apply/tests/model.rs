@@ -413,7 +413,7 @@ fn stale(world: &mut World, model: &Model, who: (u8, usize)) {
 }
 
 fn check(world: &World, model: &Model) {
-    invariants::check(&world.rows);
+    check_invariants(&world.rows);
     for (who, session) in model {
         let owned = session.owned(*who);
         assert_eq!(world.queue(&owned), session.fetched());

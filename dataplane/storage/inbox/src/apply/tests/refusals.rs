@@ -104,7 +104,7 @@ fn a_queue_that_refuses_keeps_what_it_has_and_names_the_bound() {
         InsertOutcome::Stored
     );
     assert_eq!(payloads(&world, &a), ["2"]);
-    invariants::check(&world.rows);
+    check_invariants(&world.rows);
 }
 
 #[test]
@@ -124,7 +124,7 @@ fn without_an_origin_only_the_full_queue_refuses() {
     assert_eq!(reply, Reply::Inserted(vec![FULL, InsertOutcome::Stored]));
     assert_eq!(payloads(&world, &a), ["before"]);
     assert_eq!(payloads(&world, &b), ["next"]);
-    invariants::check(&world.rows);
+    check_invariants(&world.rows);
 }
 
 #[test]
@@ -150,7 +150,7 @@ fn a_refused_publish_leaves_no_trace_and_its_repeat_is_stored_once() {
     for owned in all {
         assert_eq!(payloads(&world, owned), ["5"]);
     }
-    invariants::check(&world.rows);
+    check_invariants(&world.rows);
 }
 
 #[test]
@@ -183,7 +183,7 @@ fn after_a_refused_command_the_next_one_of_its_publish_stores_nothing() {
     for owned in [&a, &b, &c] {
         assert_eq!(payloads(&world, owned).last().unwrap(), "5");
     }
-    invariants::check(&world.rows);
+    check_invariants(&world.rows);
 }
 
 proptest! {
@@ -225,7 +225,7 @@ proptest! {
                 heard[reader].extend(payloads(&world, &owned[reader]));
                 acknowledge(&mut world, &owned[reader], u64::MAX);
             }
-            invariants::check(&world.rows);
+            check_invariants(&world.rows);
         }
         for (reader, owned) in owned.iter().enumerate() {
             heard[reader].extend(payloads(&world, owned));

@@ -51,7 +51,7 @@ impl World {
             takes_over: true,
         };
         let reply = self.apply(tenant(1), &Command::Attach(attach));
-        invariants::check(&self.rows);
+        check_invariants(&self.rows);
         let Reply::Attach {
             outcome,
             registration,
@@ -65,7 +65,7 @@ impl World {
 
     fn end_registration(&mut self, command: &Command<'_>) -> Reply {
         let reply = self.apply(tenant(1), command);
-        invariants::check(&self.rows);
+        check_invariants(&self.rows);
         reply
     }
 

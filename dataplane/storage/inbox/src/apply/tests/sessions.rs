@@ -46,7 +46,7 @@ fn an_expired_session_has_no_owner() {
         will: WillEnd::Dropped,
     };
     world.apply(tenant(1), &detach);
-    invariants::check(&world.rows);
+    check_invariants(&world.rows);
     world.time_ms += 9_999;
     assert_eq!(world.insert(&a, "in time"), InsertOutcome::Stored);
     assert_eq!(
@@ -71,7 +71,7 @@ fn an_expired_session_has_no_owner() {
             .queue_messages,
         0
     );
-    invariants::check(&world.rows);
+    check_invariants(&world.rows);
 }
 
 #[test]
@@ -104,10 +104,10 @@ fn expiry_removes_all_rows_and_names_the_routes() {
     world.time_ms += 1_000;
     let reply = world.apply(tenant(1), &Command::Expire { client: b"a" });
     assert_eq!(reply, Reply::Ended);
-    invariants::check(&world.rows);
+    check_invariants(&world.rows);
     assert_eq!(world.remove_ended(tenant(1)), ["x/#"]);
     assert_eq!(world.rows.0.len(), 1, "only the figures are left");
-    invariants::check(&world.rows);
+    check_invariants(&world.rows);
 }
 
 #[test]
@@ -129,7 +129,7 @@ fn a_large_session_ends_at_once_and_its_rows_go_once_their_routes_are_gone() {
         // The next session has the same names, and nothing of the former one.
         subscribe(&mut world, &again, "f/1");
         world.insert(&again, "stays");
-        invariants::check(&world.rows);
+        check_invariants(&world.rows);
         let not_yet = Command::RemoveEnded {
             incarnation: a.incarnation,
             through: None,
@@ -143,7 +143,7 @@ fn a_large_session_ends_at_once_and_its_rows_go_once_their_routes_are_gone() {
         assert_eq!((blocks(&world), batches(&world)), (1, 1));
         let (_, resumed) = world.attach(tenant(1), "a", false);
         assert!(resumed);
-        invariants::check(&world.rows);
+        check_invariants(&world.rows);
     }
 }
 
@@ -171,7 +171,7 @@ fn what_an_earlier_version_was_removing_is_found_and_removed() {
         };
         let key = Row::Tenant.key(tenant(1));
         world.rows.0.insert(key, figures.encode());
-        invariants::check(&world.rows);
+        check_invariants(&world.rows);
         if comes_back {
             let (_, resumed) = world.attach(tenant(1), "a", false);
             assert!(!resumed);
@@ -179,9 +179,9 @@ fn what_an_earlier_version_was_removing_is_found_and_removed() {
             let expire = Command::Expire { client: b"a" };
             assert_eq!(world.apply(tenant(1), &expire), Reply::Ended);
         }
-        invariants::check(&world.rows);
+        check_invariants(&world.rows);
         assert_eq!(world.remove_ended(tenant(1)), ["x/#"]);
-        invariants::check(&world.rows);
+        check_invariants(&world.rows);
     }
 }
 
@@ -212,7 +212,7 @@ fn subscriptions_are_recorded_confirmed_and_removed() {
     assert_eq!(state(&world), None);
     assert_eq!(world.apply(tenant(1), &unsubscribe), Reply::Done);
     assert_eq!(world.apply(tenant(1), &confirm), Reply::Done);
-    invariants::check(&world.rows);
+    check_invariants(&world.rows);
 }
 
 #[test]
@@ -235,7 +235,7 @@ fn a_session_has_so_many_subscriptions() {
     let intents = [Intent::Known, Intent::New, Intent::Full, Intent::Known];
     let reply = world.apply(tenant(1), &command);
     assert_eq!(reply, Reply::Intended(intents.to_vec()));
-    invariants::check(&world.rows);
+    check_invariants(&world.rows);
 }
 
 #[test]
@@ -269,7 +269,7 @@ fn after_a_crash_every_message_in_the_window_counts_as_sent() {
         ),
         Reply::Done
     );
-    invariants::check(&world.rows);
+    check_invariants(&world.rows);
 }
 
 #[test]
@@ -303,7 +303,7 @@ fn tenants_with_the_same_names_never_meet() {
         1,
         "a discard in one tenant is not felt in the other"
     );
-    invariants::check(&world.rows);
+    check_invariants(&world.rows);
 }
 
 #[test]

@@ -66,7 +66,7 @@ proptest! {
         for owned in &owned {
             prop_assert_eq!(together.queue(owned), apart.queue(owned));
         }
-        invariants::check(&together.rows);
+        check_invariants(&together.rows);
     }
 }
 
@@ -86,7 +86,7 @@ fn a_publish_whose_record_has_no_room_is_withheld_and_the_others_are_stored() {
     use InsertOutcome::{Stored, Withheld};
     assert_eq!(outcomes(reply), [Withheld, Withheld, Stored]);
     assert_eq!((world.queue(&a).len(), world.queue(&b).len()), (0, 1));
-    invariants::check(&world.rows);
+    check_invariants(&world.rows);
 }
 
 #[test]
@@ -102,7 +102,7 @@ fn an_acknowledgement_removes_messages_whether_they_have_shared_a_batch_or_not()
         assert_eq!(reply, Reply::Done);
         let left = world.queue(&a).into_iter().map(|(sequence, _)| sequence);
         assert_eq!(Vec::from_iter(left), Vec::from_iter(below..6));
-        invariants::check(&world.rows);
+        check_invariants(&world.rows);
     }
 }
 

@@ -152,13 +152,13 @@ fn a_message_goes_to_the_member_whose_turn_it_is_or_waits_for_the_first_with_roo
 
     assert_eq!(take(&mut world, &b, 2), Reply::More);
     assert_eq!(payloads(&world, &b), ["2", "3"]);
-    invariants::check(&world.rows);
+    check_invariants(&world.rows);
     assert_eq!(take(&mut world, &b, 2), Reply::Done);
     assert_eq!(publish(&mut world, &b, "5", qos), InsertOutcome::Stored);
     assert_eq!(payloads(&world, &b), ["2", "3", "4", "5"]);
     let (back, _) = world.attach(tenant(1), "a", false);
     assert_eq!(payloads(&world, &back), ["1"], "which it was sent");
-    invariants::check(&world.rows);
+    check_invariants(&world.rows);
 }
 
 #[test]
@@ -258,7 +258,7 @@ fn when_a_session_ends_its_unacknowledged_messages_go_to_other_members() {
         let mut inherited = payloads(&world, &b);
         inherited.sort();
         assert_eq!(inherited, ["not begun", "sent", "unsent"], "{ending}");
-        invariants::check(&world.rows);
+        check_invariants(&world.rows);
     }
 }
 
@@ -301,7 +301,7 @@ fn a_long_queue_is_returned_in_steps_until_the_client_is_back() {
             will: WillEnd::Dropped,
         };
         let reply = world.apply(a.tenant, &detach);
-        invariants::check(&world.rows);
+        check_invariants(&world.rows);
         assert_eq!(waiting(&world), u64::try_from(MOVED_MAX).unwrap());
         if is_back {
             let (back, _) = world.attach(tenant(1), "a", false);
@@ -321,7 +321,7 @@ fn a_long_queue_is_returned_in_steps_until_the_client_is_back() {
             let expected: Vec<_> = (5..count).map(|number| number.to_string()).collect();
             assert_eq!(taken, expected, "in their order");
         }
-        invariants::check(&world.rows);
+        check_invariants(&world.rows);
     }
 }
 
@@ -345,7 +345,7 @@ fn a_share_ends_with_its_last_member_and_begins_anew() {
     ] {
         world.apply(a.tenant, &command);
     }
-    invariants::check(&world.rows);
+    check_invariants(&world.rows);
     join(&mut world, &a);
     assert_eq!((shares(&world), waiting(&world)), (1, 0));
     let gone = Owned {
@@ -359,7 +359,7 @@ fn a_share_ends_with_its_last_member_and_begins_anew() {
     assert_eq!(outcome, InsertOutcome::NoSubscription);
     world.remove_ended(tenant(1));
     assert_eq!((shares(&world), batches(&world), blocks(&world)), (0, 0, 0));
-    invariants::check(&world.rows);
+    check_invariants(&world.rows);
 }
 
 #[test]
@@ -416,7 +416,7 @@ fn a_session_that_is_kept_for_its_connection_ends_with_it() {
     world.remove_ended(tenant(1));
     take(&mut world, &b, 9);
     assert_eq!(payloads(&world, &b), ["m"]);
-    invariants::check(&world.rows);
+    check_invariants(&world.rows);
 }
 
 /// What may happen to the members of a share.
@@ -463,7 +463,7 @@ proptest! {
             world.index -= u64::from(is_same_entry);
             step(&mut world, &mut members, &stays, &mut open, &mut number, op);
             world.index = world.index.max(last);
-            invariants::check(&world.rows);
+            check_invariants(&world.rows);
         }
         for (who, client) in CLIENTS.into_iter().enumerate() {
             let (owned, _) = world.attach(tenant(1), client, false);

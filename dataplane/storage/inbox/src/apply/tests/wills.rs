@@ -58,7 +58,7 @@ impl World {
 
     fn attach_by(&mut self, attach: Attach<'_>) -> (AttachOutcome, Option<u64>) {
         let reply = self.apply(tenant(ACME), &Command::Attach(attach));
-        invariants::check(&self.rows);
+        check_invariants(&self.rows);
         let Reply::Attach { outcome, will, .. } = reply else {
             panic!("{reply:?}")
         };
@@ -92,7 +92,7 @@ impl World {
             | AttachOutcome::Elsewhere { .. } => panic!("{outcome:?}"),
         };
         self.apply(tenant(ACME), &command);
-        invariants::check(&self.rows);
+        check_invariants(&self.rows);
     }
 
     fn due(&self) -> Vec<DueWill> {
@@ -139,7 +139,7 @@ fn a_will_waits_for_its_delay_or_the_end_of_its_session() {
         };
         for _ in 0..2 {
             assert_eq!(world.apply(tenant(ACME), &forget), Reply::Done);
-            invariants::check(&world.rows);
+            check_invariants(&world.rows);
             assert_eq!((world.wills(), world.due_in()), (0, None));
         }
     }
@@ -238,7 +238,7 @@ fn setting_a_client_offline_decides_about_its_will() {
                 will: end,
             };
             world.apply(tenant(ACME), &release);
-            invariants::check(&world.rows);
+            check_invariants(&world.rows);
             assert_eq!(world.due_in(), due_in, "{end:?} {kept:?}");
         }
     }
@@ -266,7 +266,7 @@ fn a_node_that_was_taken_for_failed_still_decides_about_a_will() {
             end,
         };
         world.apply(tenant(ACME), &leave);
-        invariants::check(&world.rows);
+        check_invariants(&world.rows);
         assert_eq!(world.due_in(), due_in, "{end:?} {delay_seconds}");
     }
 }
@@ -344,7 +344,7 @@ fn a_will_of_a_process_that_is_gone_waits_for_the_client_to_be_back() {
         };
         for _ in 0..2 {
             world.apply(tenant(ACME), &release);
-            invariants::check(&world.rows);
+            check_invariants(&world.rows);
             assert_eq!(world.due_in(), Some(WILL_GRACE_MS), "{kept:?}");
         }
         for clean_start in [false, true] {
@@ -471,7 +471,7 @@ fn a_held_will_is_not_due_and_no_failure_of_its_node_cancels_it() {
             let (outcome, number) = world.attach_with_will("c", kept, false, 0, "bye");
             let client = b"c";
             world.apply(tenant(ACME), &Command::HoldWill { client, number });
-            invariants::check(&world.rows);
+            check_invariants(&world.rows);
             assert_eq!((world.due_in(), world.wills()), (None, 1));
             if is_failure_noticed {
                 world.leave("c", outcome, number, WillEnd::PublishedUnlessBack);
@@ -514,7 +514,7 @@ fn a_late_attach_cancels_a_due_will_only_until_it_is_claimed() {
             let claim = Command::ClaimWill { client, number };
             if is_claim_first {
                 assert_eq!(world.apply(tenant(ACME), &claim), Reply::Done);
-                invariants::check(&world.rows);
+                check_invariants(&world.rows);
                 assert!(!world.due()[0].is_cancellable);
             }
             world.attach_by(Attach {

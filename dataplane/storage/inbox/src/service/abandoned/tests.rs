@@ -1,7 +1,8 @@
 use std::pin::pin;
 
 use futures_util::FutureExt as _;
-use tessera_mqtt::{ClientId, Message, TopicName, Will};
+use futures_util::future::BoxFuture;
+use tessera_mqtt::{ClientId, FilterSpec, Message, TopicName, Will};
 use tessera_shard::{Engine, EngineOptions};
 use tessera_tenancy::{ClusterId, Incarnation, NodeId, PrincipalId, TenantId};
 
@@ -74,7 +75,7 @@ async fn a_scan_that_finds_a_client_whose_detach_fails_keeps_how_the_connection_
         assert!(inbox.inner.owners.remove(&key, ownership));
         let attaching = inbox.inner.client_locks.lock(&key).await.unwrap();
         inbox.upkeep().request_full_scan();
-        let mut scan = pin!(inbox.upkeep().expire(START_MS));
+        let mut scan = pin!(inbox.upkeep().expire(START_MS, &OpenTenants));
         assert!(scan.as_mut().now_or_never().is_none());
         let unreported = &inbox.inner.unreported;
         unreported.note_abandoned(key.clone(), Some(end));
@@ -88,5 +89,17 @@ async fn a_scan_that_finds_a_client_whose_detach_fails_keeps_how_the_connection_
             "{end:?}, after the return"
         );
         engine.shutdown().await;
+    }
+}
+
+struct OpenTenants;
+
+impl crate::TenantFacts for OpenTenants {
+    fn is_locked_out(&self, _tenant: TenantId) -> bool {
+        false
+    }
+
+    fn may_have_members<'a>(&'a self, _: TenantId, _: &'a FilterSpec) -> BoxFuture<'a, bool> {
+        Box::pin(async { true })
     }
 }

@@ -2,8 +2,7 @@
 
 use std::time::Duration;
 
-use futures_util::future::{BoxFuture, join_all};
-use tessera_mqtt::FilterSpec;
+use futures_util::future::join_all;
 use tessera_shard::{Freshness, Query, Rows};
 use tessera_tenancy::TenantId;
 use tokio::time::timeout;
@@ -14,7 +13,7 @@ use crate::keys::{Row, filter_of_queue};
 use crate::partition::{Finding, Review, is_foreign, partition_of_number};
 use crate::query;
 use crate::scan::due_reviews;
-use crate::service::Inbox;
+use crate::service::{Inbox, TenantFacts};
 
 /// Reviews of one partition in one turn.
 const REVIEWS_PER_TURN: usize = 64;
@@ -22,16 +21,11 @@ const REVIEWS_PER_TURN: usize = 64;
 /// A review that takes longer finds that the row is needed. Other tenants' sessions wait for their end meanwhile.
 const WAIT_MAX: Duration = Duration::from_millis(250);
 
-/// Knows the members of shared subscriptions in all partitions.
-pub trait ShareMembers: Send + Sync {
-    /// `false` only if the subscription has had no member at some moment after the call.
-    fn may_have_any<'a>(&'a self, tenant: TenantId, filter: &'a FilterSpec) -> BoxFuture<'a, bool>;
-}
-
 /// Asks other partitions, and the routes, whether rows are still needed.
 #[derive(Clone, Copy)]
 pub(super) struct Reviews<'a> {
     pub(super) inbox: &'a Inbox,
+    pub(super) facts: &'a dyn TenantFacts,
 }
 
 impl Reviews<'_> {
@@ -70,9 +64,11 @@ impl Reviews<'_> {
             // The command sees that itself.
             return None;
         }
-        let members = self.inbox.inner.share_members.get()?;
         let filter = filter_of_queue(review.name)?;
-        let has_any = members.may_have_any(partition.whole(), &filter).await;
+        let has_any = self
+            .facts
+            .may_have_members(partition.whole(), &filter)
+            .await;
         (!has_any).then_some(Finding::Unneeded { next: queue.next })
     }
 

@@ -14,7 +14,6 @@ use super::{Layout, PlacementState, Step, next_step, spread_split};
 use crate::commands::dedupe::ForgetNode;
 use crate::commands::submission::{DiskUse, Submission};
 use crate::error::ChangeError;
-use crate::held_level;
 use crate::machine::Scope;
 use crate::machine::notices::Audience;
 use crate::range::{ShardId, StoreKind};
@@ -41,18 +40,15 @@ pub(crate) async fn keep_placed(engine: Weak<OpenEngine>, layouts: watch::Receiv
         let layout = Arc::clone(&layouts.borrow());
         steps.retain(|_, step: &mut JoinHandle<()>| !step.is_finished());
         let replicas = engine.replicas();
-        let level = &engine.setup.options.level;
-        let has_spread_tenants =
-            engine.setup.spread.exist() && held_level::places_partitions(level);
+        let has_spread_tenants = engine.setup.spread.exist();
         let notice_bytes_max = engine.setup.options.notice_bytes_max;
         keep_notices(&replicas, (&layout, has_spread_tenants), notice_bytes_max);
-        let missing = held_level::forgets_nodes(level).then_some(&mut missing);
         begin_steps(
             &replicas,
             (&layout, has_spread_tenants),
             round,
             &mut steps,
-            missing,
+            &mut missing,
         );
     }
 }
@@ -93,7 +89,7 @@ fn begin_steps(
     (layout, has_spread_tenants): (&Layout, bool),
     round: usize,
     steps: &mut BTreeMap<ShardId, JoinHandle<()>>,
-    mut missing: Option<&mut MissingNodes>,
+    missing: &mut MissingNodes,
 ) {
     let all: Vec<_> = replicas.iter().map(|replica| replica.status()).collect();
     let mut can_hand_over = true;
@@ -103,8 +99,9 @@ fn begin_steps(
             continue;
         }
         let forgets = || {
-            let missing = missing.as_deref_mut().filter(|_| status.is_leader)?;
-            let proposers = replica.state.group.proposing_nodes();
+            let proposers = status
+                .is_leader
+                .then(|| replica.state.group.proposing_nodes())?;
             missing.next_step(status, &proposers, layout, Instant::now())
         };
         let step = spread_split(status).filter(|_| has_spread_tenants);

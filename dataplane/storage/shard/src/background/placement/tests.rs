@@ -5,7 +5,7 @@ use proptest::prelude::*;
 use tessera_tenancy::TenantId;
 
 use super::*;
-use crate::{Members, Replication, Role, ShardId};
+use crate::{Members, Role, ShardId};
 
 /// Rounds after which nothing may change any more.
 const ROUNDS_MAX: usize = 100;
@@ -14,7 +14,6 @@ const ROUNDS_MAX: usize = 100;
 struct Cluster {
     ranges: Vec<ShardStatus>,
     placements: Vec<NodePlacement>,
-    replication: Replication,
 }
 
 /// The first voter leads.
@@ -90,7 +89,7 @@ impl Cluster {
     }
 
     fn layout(&self) -> Layout {
-        Layout::new(self.placements.clone(), self.replication)
+        Layout::new(self.placements.clone())
     }
 
     fn catch_up(&mut self) {
@@ -249,12 +248,7 @@ fn any_range() -> impl Strategy<Value = ShardStatus> {
 fn any_cluster() -> impl Strategy<Value = Cluster> {
     let placements: Vec<_> = (1..=7).map(any_placement).collect();
     let ranges = prop::collection::vec(any_range(), 1..20);
-    let replication = prop_oneof![Just(Replication::Everywhere), Just(Replication::BySlice)];
-    (ranges, placements, replication).prop_map(|(ranges, placements, replication)| Cluster {
-        ranges,
-        placements,
-        replication,
-    })
+    (ranges, placements).prop_map(|(ranges, placements)| Cluster { ranges, placements })
 }
 
 proptest! {
@@ -285,7 +279,6 @@ proptest! {
 #[test]
 fn with_two_nodes_the_first_votes_alone_until_it_leaves() {
     let mut cluster = Cluster {
-        replication: Replication::BySlice,
         ranges: (0..8).map(|start| range(start * 32, &[5], &[])).collect(),
         placements: vec![active(4), active(5)],
     };
@@ -305,7 +298,6 @@ fn with_two_nodes_the_first_votes_alone_until_it_leaves() {
 #[test]
 fn each_node_votes_for_about_as_many_ranges_as_the_others() {
     let mut cluster = Cluster {
-        replication: Replication::BySlice,
         ranges: (0..=255).map(|start| range(start, &[1], &[])).collect(),
         placements: (1..=8).map(active).collect(),
     };
@@ -323,7 +315,6 @@ fn each_node_votes_for_about_as_many_ranges_as_the_others() {
 #[test]
 fn a_voter_that_is_down_is_replaced_only_when_it_should_not_vote() {
     let mut cluster = Cluster {
-        replication: Replication::BySlice,
         ranges: vec![range(0, &[1], &[])],
         placements: (1..=4).map(active).collect(),
     };
@@ -354,7 +345,6 @@ fn a_voter_keeps_its_zone_in_the_range_while_its_successor_does_not_answer() {
         ..active(node)
     };
     let mut cluster = Cluster {
-        replication: Replication::BySlice,
         ranges: (0..8)
             .map(|start| range(start * 32, &[1, 2, 3], &[]))
             .collect(),
@@ -368,12 +358,8 @@ fn a_voter_keeps_its_zone_in_the_range_while_its_successor_does_not_answer() {
 }
 
 fn one_range(placements: Vec<NodePlacement>) -> Cluster {
-    let (ranges, replication) = (vec![range(0, &[1, 2, 3], &[])], Replication::BySlice);
-    Cluster {
-        ranges,
-        placements,
-        replication,
-    }
+    let ranges = vec![range(0, &[1, 2, 3], &[])];
+    Cluster { ranges, placements }
 }
 
 #[test]

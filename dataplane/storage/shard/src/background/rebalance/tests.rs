@@ -6,7 +6,7 @@ use proptest::prelude::*;
 
 use super::plan::PRESSURE_MAX;
 use super::*;
-use crate::layout::{PlacementState, Replication, Role};
+use crate::layout::{PlacementState, Role};
 use crate::range::slots::{SLOTS, Slot};
 
 const BUSY: Weight = Weight {
@@ -50,7 +50,7 @@ impl Cluster {
     }
 
     fn layout(&self) -> Layout {
-        Layout::new(self.placements.clone(), Replication::BySlice)
+        Layout::new(self.placements.clone())
     }
 
     fn plan<T>(&self, ask: impl FnOnce(&Planner<'_>, &[WeightedNode<'_>]) -> T) -> T {

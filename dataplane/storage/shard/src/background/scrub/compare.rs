@@ -11,7 +11,6 @@ use tessera_tenancy::NodeId;
 
 use super::part;
 use crate::commands::submission::{DiskUse, Submission};
-use crate::held_level;
 use crate::machine::Scope;
 use crate::replica::Replica;
 use crate::state::PIN_COMMAND;
@@ -26,8 +25,7 @@ impl Replica {
     pub(super) async fn compare_part(&self, from: RowCursor) -> Option<RowCursor> {
         let members = self.members();
         let nodes = [&members.voters[..], &members.learners].concat();
-        if !self.raft.is_leader() || nodes.len() < 2 || !held_level::compares_replicas(&self.level)
-        {
+        if !self.raft.is_leader() || nodes.len() < 2 {
             return None;
         }
         let index = self.pin_rows().await?;

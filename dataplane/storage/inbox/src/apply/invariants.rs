@@ -1,12 +1,26 @@
-//! Checks that are true for the rows after every command.
+//! What holds for a tenant's rows after every command. It reads all of them, so only tests and the simulation check it.
+
+#![expect(
+    clippy::unwrap_used,
+    reason = "a row that cannot be decoded breaks an invariant"
+)]
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::ops::ControlFlow;
 
-use super::*;
+use bytes::Bytes;
+use tessera_shard::{RowError, Rows};
+use tessera_store_base::payloads::is_payload_key;
+use tessera_store_base::tenant_span;
+use tessera_tenancy::{TenantId, is_http_client};
+
 use crate::batch::Batch;
+use crate::body::{decode_body, queued_len};
 use crate::event_log::keys::is_log_key;
 use crate::event_log::query::open_head;
-use crate::keys::{BlockId, is_shared, is_shared_queue_name, shared_queue_name};
+use crate::keys::{
+    BlockId, Row, SessionPrefix, is_shared, is_shared_queue_name, shared_queue_name,
+};
 use crate::partition::TransferRow;
 use crate::registration::RegistrationRow;
 use crate::rows::{
@@ -36,6 +50,9 @@ struct Seen {
     blocks: BTreeMap<BlockId, Bytes>,
     bodies: Vec<(BlockId, u32, u32)>,
     sessions: BTreeMap<Vec<u8>, SessionRow>,
+    registered: Vec<Vec<u8>>,
+    /// Names of integrations, which take no place from devices.
+    managed: BTreeSet<Vec<u8>>,
     /// Whose rows there may be besides.
     ended: BTreeSet<OwnedLife>,
     /// Sequences and bytes of each queue, from the session's cursor on.
@@ -55,16 +72,20 @@ struct Seen {
 
 /// The figures are the sums of the rows. Each queue has no gap. Each block has references, and
 /// their number is as recorded. Each session has the index row for its presence.
-pub(super) fn check(rows: &MemoryRows) {
-    let mut tenants = BTreeMap::<TenantId, Seen>::new();
-    for (key, value) in rows.0.iter().filter(|(key, _)| !is_log_key(key)) {
-        let (tenant, row) = Row::parse(key).unwrap();
-        tenants.entry(tenant).or_default().see(row, value);
-    }
-    for (tenant, mut seen) in tenants {
-        seen.sums.has_log = open_head(rows, tenant).unwrap().is_some();
+pub(crate) fn assert_invariants(rows: &dyn Rows, tenant: TenantId) -> Result<(), RowError> {
+    let (mut seen, (from, until)) = (Seen::default(), tenant_span(tenant, 0));
+    rows.scan(&from, &until, &mut |key, value| {
+        if !is_log_key(key) && !is_payload_key(key) {
+            seen.see(Row::parse(key).unwrap().1, value);
+        }
+        ControlFlow::Continue(())
+    })?;
+    seen.sums.has_log = open_head(rows, tenant)?.is_some();
+    // Rows are erased, and loaded from a backup, in steps.
+    if !seen.figures.is_erased {
         seen.check();
     }
+    Ok(())
 }
 
 impl Seen {
@@ -102,10 +123,13 @@ impl Seen {
             }
             Row::Online { client } => assert!(self.finders.insert((client.to_vec(), None))),
             Row::Transfer { .. } => assert!(TransferRow::decode(value).is_some()),
-            Row::Review(_) | Row::TransferPause | Row::Integration(_) | Row::Managed { .. } => {}
-            Row::Registration { .. } => {
+            Row::Review(_) | Row::TransferPause | Row::Integration(_) => {}
+            Row::Managed { name, .. } => {
+                self.managed.insert(name.to_vec());
+            }
+            Row::Registration { client } => {
                 RegistrationRow::decode(value).unwrap();
-                self.sums.registrations += 1;
+                self.registered.push(client.to_vec());
             }
             Row::Will { client, number } => self.see_will(client, number, value),
             Row::WillDue {
@@ -151,8 +175,13 @@ impl Seen {
             "blocks that are referred to"
         );
         for (block, offset, len) in &self.bodies {
-            let body = body_in_block(&self.blocks[block], *offset, *len).unwrap();
-            assert!(crate::body::decode_body(&body).is_some());
+            let bytes = &self.blocks[block];
+            if block.is_of_large_message() {
+                assert_eq!(queued_len(bytes), *len as usize, "a large message");
+            } else {
+                let body = body_in_block(bytes, *offset, *len).unwrap();
+                assert!(decode_body(&body).is_some());
+            }
         }
         let sessions = std::mem::take(&mut self.sessions);
         for name in self.members.keys() {
@@ -177,7 +206,17 @@ impl Seen {
         }
         assert_eq!(finders, self.finders, "rows that find sessions");
         assert_eq!(self.waiting, self.waiting_found, "rows that find wills");
+        for client in self
+            .registered
+            .iter()
+            .filter(|one| !self.managed.contains(*one))
+        {
+            self.sums.registrations += 1;
+            self.sums.http_registrations += u64::from(is_http_client(client));
+        }
+        assert!(self.managed.is_empty() || self.figures.has_had_integrations);
         let kept = TenantRow {
+            has_had_integrations: self.figures.has_had_integrations,
             last_incarnation: self.figures.last_incarnation,
             block_index: self.figures.block_index,
             block_chunk: self.figures.block_chunk,
@@ -215,8 +254,9 @@ impl Seen {
         assert!(session.sent_below <= session.next);
         let shares = self.shares.get(&of).copied().unwrap_or_default();
         assert_eq!(shares, session.shares, "shared ones among them");
-        if !is_shared_queue_name(client) {
+        if !is_shared_queue_name(client) && !self.managed.contains(client) {
             self.sums.sessions += 1;
+            self.sums.http_sessions += u64::from(is_http_client(client));
             self.sums.subscriptions += u64::from(subscriptions);
         }
         self.sums.queue_messages += session.queue_messages();
