@@ -187,31 +187,35 @@ fn policy_of_issuer(
 }
 
 impl TenantRights<'_> {
-    /// Whether a stored message may be delivered: its publisher may publish it now, or was deleted without its
-    /// messages. The client identifier of the publisher is not stored, so it is enough if any identifier would be allowed.
-    /// Nor is it stored how the message was published.
-    pub(crate) fn may_deliver(
-        &mut self,
-        publisher: PrincipalId,
-        topic: &TopicName,
-    ) -> Result<bool, RightsUnreadable> {
-        let ways = [Action::Publish, Action::PublishRetained, Action::Will];
-        self.may_deliver_published(publisher, &ways, topic)
+    /// Whether a queued message may be delivered. It was allowed when it was acknowledged, so only a purge takes it back.
+    pub(crate) fn may_deliver(&mut self, publisher: PrincipalId) -> Result<bool, RightsUnreadable> {
+        Ok(!matches!(self.publisher(publisher)?.rights, Rights::None))
     }
 
-    /// The same for a retained message.
+    /// Whether a retained message may be delivered: its publisher may publish it now, or was deleted without its
+    /// messages. The client identifier of the publisher is not stored, so it is enough if any identifier would be allowed.
     pub(crate) fn may_deliver_retained(
         &mut self,
         publisher: PrincipalId,
         topic: &TopicName,
     ) -> Result<bool, RightsUnreadable> {
-        self.may_deliver_published(publisher, &[Action::PublishRetained], topic)
+        Ok(match &self.publisher(publisher)?.rights {
+            Rights::None => false,
+            Rights::All => true,
+            Rights::Policy(bound) => {
+                let BoundPolicy { policy, username } = &**bound;
+                policy.allows_publisher(
+                    Action::PublishRetained,
+                    username.as_ref(),
+                    topic.as_bytes(),
+                )
+            }
+        })
     }
 
     /// Whether a publisher was surely deleted together with its messages.
     pub(crate) fn is_purged(&mut self, publisher: PrincipalId) -> bool {
-        self.publisher(publisher)
-            .is_ok_and(|known| matches!(known.rights, Rights::None))
+        self.may_deliver(publisher) == Ok(false)
     }
 
     /// Whether a client may publish its will now: its credential is there and allows it.
@@ -245,24 +249,6 @@ impl TenantRights<'_> {
                     owner.is_present && !bound.allows(Action::Subscribe, client, topic)
                 }
             })
-    }
-
-    fn may_deliver_published(
-        &mut self,
-        publisher: PrincipalId,
-        ways: &[Action],
-        topic: &TopicName,
-    ) -> Result<bool, RightsUnreadable> {
-        Ok(match &self.publisher(publisher)?.rights {
-            Rights::None => false,
-            Rights::All => true,
-            Rights::Policy(bound) => {
-                let BoundPolicy { policy, username } = &**bound;
-                let topic = topic.as_bytes();
-                let mut ways = ways.iter();
-                ways.any(|action| policy.allows_publisher(*action, username.as_ref(), topic))
-            }
-        })
     }
 
     fn publisher(&mut self, id: PrincipalId) -> Result<&CachedPublisher, RightsUnreadable> {

@@ -57,7 +57,8 @@ async fn queued_messages_of_a_purged_writer_are_not_delivered_and_the_others_are
 }
 
 #[tokio::test(start_paused = true)]
-async fn messages_of_a_deleted_credential_are_delivered_unless_its_policy_denied_them() {
+async fn a_deleted_credential_keeps_its_queued_messages_and_the_retained_ones_that_its_policy_allowed()
+ {
     for hello in Hello::of_every_kept_kind(ACME, "reader") {
         let harness = Harness::start().await;
         let mut reader = harness.connected(&hello).await;
@@ -89,10 +90,12 @@ async fn messages_of_a_deleted_credential_are_delivered_unless_its_policy_denied
             ..record
         });
         harness.change((tenant, ChangeBody::CredentialRemoved { id, former }));
+        let mut late = harness.connected(&Hello::new(ACME, "late")).await;
+        late.subscribe("a/+", Qos::AtLeastOnce).await;
+        assert_eq!(late.receive_payload().await, "a/open");
+        late.expect_nothing().await;
         let mut reader = harness.connected(&hello).await;
-        for publish in reader.receive_all(2).await {
-            assert_eq!(publish.payload, "a/open");
-        }
+        reader.receive_all(4).await;
         reader.expect_nothing().await;
         harness.stop().await;
     }
@@ -256,7 +259,7 @@ async fn after_a_deny_rule_a_reader_gets_nothing_of_its_topics() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn after_a_deny_rule_queued_messages_of_its_topics_are_not_delivered() {
+async fn a_deny_rule_for_the_writer_takes_no_acknowledged_message_back() {
     for hello in Hello::of_every_kept_kind(ACME, "reader") {
         let harness = Harness::start().await;
         let mut reader = harness.connected(&hello).await;
@@ -271,11 +274,11 @@ async fn after_a_deny_rule_queued_messages_of_its_topics_are_not_delivered() {
         let statements = [(ALLOW, PUBLISH, "#"), (DENY, PUBLISH, "a/x")];
         harness.change(set_policy(ACME, "two", &statements));
         let mut reader = harness.connected(&hello).await;
-        for publish in reader.receive_all(2).await {
-            assert_eq!(publish.payload, "a/y");
-        }
+        let received = reader.receive_all(4).await;
+        let payloads = Vec::from_iter(received.into_iter().map(|publish| publish.payload));
+        assert_eq!(payloads, ["a/x", "a/x", "a/y", "a/y"]);
         reader.expect_nothing().await;
-        assert_eq!(denied(&harness), 2);
+        assert_eq!(denied(&harness), 0);
         writer.farewell().await;
         harness.stop().await;
     }

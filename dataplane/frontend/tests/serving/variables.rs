@@ -179,7 +179,7 @@ async fn a_filtered_subscription_gets_the_live_and_retained_messages_of_the_pres
 }
 
 #[tokio::test(start_paused = true)]
-async fn stored_messages_are_judged_by_the_last_label_also_of_a_deleted_credential() {
+async fn a_new_label_withholds_retained_messages_but_drops_no_queued_one() {
     for is_deleted in [false, true] {
         let (harness, mut backend) = start().await;
         let hello = Hello::persistent(ACME, "reader");
@@ -204,8 +204,9 @@ async fn stored_messages_are_judged_by_the_last_label_also_of_a_deleted_credenti
             harness.change((tenant, ChangeBody::CredentialRemoved { id, former }));
         }
         let mut reader = harness.connected(&hello).await;
+        assert_eq!(reader.receive_payload().await, "berlin/up");
         assert_eq!(reader.receive_payload().await, "paris/up");
-        assert_eq!(denied(&harness), 1);
+        assert_eq!(denied(&harness), 0);
         backend.subscribe("+/state", QOS).await;
         assert_eq!(backend.receive_payload().await, "paris");
         backend.expect_nothing().await;

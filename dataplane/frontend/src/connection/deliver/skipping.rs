@@ -89,7 +89,7 @@ impl Session {
         });
     }
 
-    /// The sequence numbers of messages that the client may not receive, or whose writers may not publish them any more,
+    /// The sequence numbers of messages that the client may not receive, or whose writers were purged,
     /// in order. A QoS 2 message that an earlier connection may have sent is not among them: its handshake must be
     /// finished.
     pub(crate) fn denied(
@@ -100,8 +100,7 @@ impl Session {
         let (mut rights, mut denied) = (state.publisher_rights.of(self.tenant.id), Vec::new());
         for queued in &fetched.messages {
             let is_allowed = self.may_be_in_handshake(queued)
-                || (self.may_receive(queued)
-                    && rights.may_deliver(queued.writer, &queued.message.topic)?);
+                || (self.may_receive(queued) && rights.may_deliver(queued.writer)?);
             if !is_allowed {
                 denied.push(queued.sequence);
             }

@@ -6,7 +6,7 @@ use tessera_tenancy::{Action, ChangeBody, Effect, Policy, TenantId};
 
 use super::nodes::{Cluster, EPHEMERAL, NODES};
 use crate::client::{Device, Hello, message};
-use crate::harness::{ACME, BETA, credential, revoke, set_policy, tenant_id};
+use crate::harness::{ACME, BETA, credential, purge, revoke, set_policy, tenant_id};
 
 /// The first byte of the request for a tenant's last change.
 const LAST_CHANGE: u8 = 7;
@@ -50,7 +50,7 @@ fn denied(cluster: &Cluster, node: u64) -> u64 {
 }
 
 #[tokio::test(start_paused = true)]
-async fn a_message_waits_until_its_receivers_node_has_the_policy_of_its_publisher() {
+async fn a_message_does_not_wait_until_its_receivers_node_has_the_policy_of_its_publisher() {
     let cluster = Cluster::with_ephemeral().await;
     for node in BEHIND {
         let mut reader = cluster.connected(node, &Hello::persistent(ACME, "r")).await;
@@ -58,8 +58,6 @@ async fn a_message_waits_until_its_receivers_node_has_the_policy_of_its_publishe
         widen_ahead(&cluster, "two");
         let mut publisher = publisher(&cluster).await;
         publisher.publish_acknowledged("new", "kept").await;
-        until_ahead_is_asked(&cluster).await;
-        cluster.change_on(&OTHERS, &widen("two"));
         assert_eq!(reader.receive_all(1).await[0].payload, "kept");
         reader.farewell().await;
         publisher.farewell().await;
@@ -71,12 +69,16 @@ async fn a_message_waits_until_its_receivers_node_has_the_policy_of_its_publishe
 async fn a_node_that_stays_behind_leaves_the_message_to_another_one() {
     let cluster = Cluster::with_ephemeral().await;
     let hello = Hello::persistent(ACME, "reader");
-    let mut reader = cluster.connected(BEHIND[0], &hello).await;
-    reader.subscribe("new", Qos::ExactlyOnce).await;
-    widen_ahead(&cluster, "two");
+    widen_ahead(&cluster, "one");
+    let mut reader = cluster.connected(AHEAD, &hello).await;
+    reader.subscribe("new", Qos::AtLeastOnce).await;
     let mut publisher = publisher(&cluster).await;
-    let kept = message("new", "kept", Qos::ExactlyOnce);
-    publisher.publish_message(kept).await;
+    publisher.publish_acknowledged("new", "kept").await;
+    // The message stays unacknowledged, and no subscription is left to judge.
+    reader.receive().await;
+    reader.unsubscribe("new").await;
+    reader.hang_up().await;
+    let mut reader = cluster.connected(BEHIND[0], &hello).await;
     assert_eq!(reader.ended_with().await, ReasonCode::ServerBusy);
     assert_eq!(denied(&cluster, BEHIND[0]), 0);
     let mut reader = cluster.connected(AHEAD, &hello).await;
@@ -155,8 +157,9 @@ async fn one_round_confirms_the_denials_of_a_queue_whatever_other_tenants_change
     for qos in [Qos::AtLeastOnce, Qos::ExactlyOnce].repeat(10) {
         publisher.publish_message(message("new", "no", qos)).await;
     }
-    publisher.publish_acknowledged("old", "yes").await;
-    cluster.change(&narrow("two"));
+    let mut other = cluster.connected(AHEAD, &Hello::new(ACME, "other")).await;
+    other.publish_acknowledged("old", "yes").await;
+    cluster.change(&purge(ACME, "two"));
     cluster.change_on(&[AHEAD], &revoke(BETA, "one"));
     cluster.take_request_kinds();
     let mut reader = cluster.connected(BEHIND[0], &hello).await;
@@ -172,18 +175,19 @@ async fn one_round_confirms_the_denials_of_a_queue_whatever_other_tenants_change
 async fn a_client_that_leaves_before_a_denial_is_confirmed_does_not_get_the_message_later() {
     let cluster = Cluster::with_ephemeral().await;
     let hello = Hello::persistent(ACME, "reader");
-    for node in BEHIND {
+    for (node, thief) in BEHIND.into_iter().zip(["first", "second"]) {
         let mut reader = cluster.connected(node, &hello).await;
         reader.subscribe("#", Qos::ExactlyOnce).await;
         reader.farewell().await;
-        cluster.change(&widen("two"));
-        let mut publisher = publisher(&cluster).await;
-        for topic in ["new", "old"] {
+        cluster.change(&widen(thief));
+        for (writer, topic) in [(thief, "new"), ("two", "old")] {
+            let hello = Hello::new(ACME, "publisher").by(writer);
+            let mut publisher = cluster.connected(AHEAD, &hello).await;
             let once = message(topic, topic, Qos::ExactlyOnce);
             publisher.publish_message(once).await;
+            publisher.farewell().await;
         }
-        publisher.farewell().await;
-        cluster.change(&narrow("two"));
+        cluster.change(&purge(ACME, thief));
         cluster.block(node, |request| {
             request[0] == LAST_CHANGE && request[1..] == *tenant_id(ACME).as_bytes()
         });
