@@ -63,6 +63,8 @@ pub(super) struct Session {
     pub(super) needs_flush: bool,
     /// No further message is acknowledged, and the connection ends when a [full queue](super::publish::full_queue) may have room.
     pub(super) awaits_room: bool,
+    /// The session has resumed with a subscription that its policy denies. So the outbox checks each message.
+    pub(super) keeps_denied_subscriptions: bool,
     /// Bytes of the client's messages that wait for the stores, or for receivers without room.
     pub(super) waiting_bytes: usize,
     /// Counts for the tenant's limit of connections until it is dropped.
@@ -104,6 +106,7 @@ impl Session {
             pending_qos0: 0,
             needs_flush: false,
             awaits_room: false,
+            keeps_denied_subscriptions: false,
             waiting_bytes: 0,
             permit,
             outbox,

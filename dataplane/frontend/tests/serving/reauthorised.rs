@@ -245,8 +245,12 @@ async fn after_a_deny_rule_a_reader_gets_nothing_of_its_topics() {
         }
         reader.expect_nothing().await;
         assert_eq!(denied(&harness), 2);
-        // Nor does the subscription stand, which would take in both.
-        writer.publish_acknowledged("a/open", "more").await;
+        for qos in [Qos::AtMostOnce, Qos::AtLeastOnce] {
+            for topic in ["a/secret", "a/open"] {
+                writer.publish_message(message(topic, topic, qos)).await;
+            }
+            assert_eq!(reader.receive_payload().await, "a/open");
+        }
         for filter in ["a/#", "a/+", "+/secret"] {
             let answer = reader.subscribe(filter, Qos::AtLeastOnce).await;
             assert!(answer[0].is_failure(), "{filter}");
@@ -254,6 +258,36 @@ async fn after_a_deny_rule_a_reader_gets_nothing_of_its_topics() {
         reader.subscribe("a/open", Qos::AtLeastOnce).await;
         assert_eq!(reader.receive_payload().await, "a/open", "the retained one");
         reader.expect_nothing().await;
+        harness.stop().await;
+    }
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_subscription_outlasts_a_policy_that_is_wrong_for_a_moment() {
+    for hello in Hello::of_every_kept_kind(ACME, "valve") {
+        let harness = Harness::start().await;
+        let mut valve = harness.connected(&hello).await;
+        valve.subscribe("down/#", Qos::AtLeastOnce).await;
+        valve.farewell().await;
+        let mut writer = writer(&harness, "two").await;
+        harness.change(set_policy(ACME, "one", &[(ALLOW, PUBLISH, "alarms")]));
+        let mut valve = harness.connected(&hello).await;
+        // A further wrong policy does not end the connection either.
+        for topic in ["up", "alarms"] {
+            valve.expect_nothing().await;
+            for qos in [Qos::AtMostOnce, Qos::AtLeastOnce] {
+                writer.publish_message(message("down/x", "no", qos)).await;
+            }
+            valve.expect_nothing().await;
+            harness.change(set_policy(ACME, "one", &[(ALLOW, PUBLISH, topic)]));
+        }
+        harness.change(set_policy(ACME, "one", &[(ALLOW, SUBSCRIBE, "down/#")]));
+        writer.publish_acknowledged("down/x", "online").await;
+        assert_eq!(valve.receive_payload().await, "online");
+        valve.farewell().await;
+        writer.publish_acknowledged("down/x", "queued").await;
+        let mut valve = harness.connected(&hello).await;
+        assert_eq!(valve.receive_payload().await, "queued");
         harness.stop().await;
     }
 }

@@ -125,7 +125,7 @@ async fn a_subscription_that_is_shared_or_would_get_nothing_is_still_refused() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn a_wide_subscription_follows_its_policy_at_once_and_ends_with_the_setting() {
+async fn a_wide_subscription_follows_its_policy_at_once_and_its_connection_ends_with_the_setting() {
     for hello in [Hello::new(ACME, "r"), Hello::persistent(ACME, "r")] {
         let (harness, mut publisher) = start().await;
         let mut reader = harness.connected(&hello).await;
@@ -145,6 +145,10 @@ async fn a_wide_subscription_follows_its_policy_at_once_and_ends_with_the_settin
         let codes = reader.subscribe("#", QOS1).await;
         assert_eq!(codes, [ReasonCode::NotAuthorized]);
         publish_all(&mut publisher, QOS1).await;
+        if hello.expiry > 0 {
+            let last_allowed = TOPICS[29 % TOPICS.len()];
+            assert_eq!(reader.receive_payload().await, last_allowed);
+        }
         reader.expect_nothing().await;
         harness.stop().await;
     }

@@ -2,6 +2,9 @@
 //!
 //! By default the policy must allow every topic of a subscription, so live messages need no check. If the tenant's
 //! setting `wide_subscriptions` is `filter`, it must allow only some of them, and the outbox checks each message.
+//!
+//! It does so too for a resumed session with a subscription that is denied now. That subscription stays, because the policy may
+//! be wrong only for a moment, and most clients never subscribe again while their session is present.
 
 use tessera_inbox::Queued;
 use tessera_login::LoggedIn;
@@ -74,7 +77,10 @@ impl Session {
             return None;
         }
         let mut filters = self.subscriptions.filters_from(from).take(JUDGED_PER_TURN);
-        filters.find(|filter| !self.may_subscribe(filter, wide))
+        filters.find(|filter| {
+            let stays = self.keeps_denied_subscriptions && !filter.is_shared();
+            !stays && !self.may_subscribe(filter, wide)
+        })
     }
 
     /// The first denied one of all subscriptions. It borrows the session mutably, because that is not `Sync`.
@@ -108,7 +114,7 @@ impl Session {
         if denied.is_some() {
             return Err(EndReason::SubscriptionDenied);
         }
-        if wide == WideSubscriptions::Refuse {
+        if wide == WideSubscriptions::Refuse && !self.keeps_denied_subscriptions {
             self.outbox.stop_filtering();
             self.filter_if_set(state);
         }

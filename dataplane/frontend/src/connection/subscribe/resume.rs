@@ -44,8 +44,8 @@ impl Subscriber<'_> {
                 return Ok(());
             };
             after = Some(last.filter.clone());
-            let (allowed, denied) = self.judge_page(page, &mut are_denials_final).await?;
-            let taken = self.take_over_page(allowed, denied).await;
+            let (kept, removed) = self.judge_page(page, &mut are_denials_final).await?;
+            let taken = self.take_over_page(kept, removed).await;
             taken.map_err(|error| end_without_answer(&error))?;
         }
     }
@@ -56,27 +56,31 @@ impl Subscriber<'_> {
         page: Vec<StoredSubscription>,
         are_denials_final: &mut bool,
     ) -> Result<(Vec<StoredSubscription>, Vec<FilterSpec>), End> {
-        let (mut allowed, mut denied) = (Vec::with_capacity(page.len()), Vec::new());
+        let (mut kept, mut removed) = (Vec::with_capacity(page.len()), Vec::new());
         for (at, stored) in page.into_iter().enumerate() {
-            let mut is_allowed = self.may_keep(&stored.filter);
+            let mut is_allowed = self.is_allowed(&stored.filter);
             if !is_allowed && !std::mem::replace(are_denials_final, true) {
                 Box::pin(self.catch_up_rights()).await?;
-                is_allowed = self.may_keep(&stored.filter);
+                is_allowed = self.is_allowed(&stored.filter);
             }
-            match is_allowed {
-                true => allowed.push(stored),
-                false => denied.push(stored.filter),
+            // A message that one member must not get would be lost for its whole group.
+            if is_dead(&stored.filter) || (!is_allowed && stored.filter.is_shared()) {
+                removed.push(stored.filter);
+            } else {
+                if !is_allowed {
+                    self.session.keeps_denied_subscriptions = true;
+                    self.session.outbox.start_filtering(&self.state.login);
+                }
+                kept.push(stored);
             }
             yield_between_judgements(at + 1, &self.session.device).await;
         }
-        Ok((allowed, denied))
+        Ok((kept, removed))
     }
 
-    fn may_keep(&self, filter: &FilterSpec) -> bool {
-        // An older version granted `$queue/…` as a plain filter. It gets no message, and UNSUBSCRIBE cannot name it.
-        let is_dead = !filter.is_shared() && filter.filter.as_bytes().starts_with(QUEUE_PREFIX);
-        let (session, wide) = (&self.session, || self.session.wide_subscriptions());
-        !is_dead && (session.is_integration() || session.may_subscribe(filter, wide()))
+    fn is_allowed(&self, filter: &FilterSpec) -> bool {
+        let session = &self.session;
+        session.is_integration() || session.may_subscribe(filter, session.wide_subscriptions())
     }
 
     /// Takes over the policy and the setting under which other nodes may have granted the stored subscriptions.
@@ -91,15 +95,15 @@ impl Subscriber<'_> {
         updated.map_err(End::Server)
     }
 
-    /// Removes subscriptions that the policy denies now, and finishes changes that an earlier connection began. If
+    /// Removes the subscriptions that cannot stay, and finishes changes that an earlier connection began. If
     /// that fails the connection must end: its routes would differ from the subscriptions that it answers for.
     async fn take_over_page(
         &mut self,
-        allowed: Vec<StoredSubscription>,
-        denied: Vec<FilterSpec>,
+        kept: Vec<StoredSubscription>,
+        removed: Vec<FilterSpec>,
     ) -> Result<(), UnknownOutcome> {
         let (mut leaving, mut intended) = (Vec::new(), Vec::new());
-        for stored in allowed {
+        for stored in kept {
             let StoredSubscription {
                 filter,
                 options,
@@ -122,7 +126,7 @@ impl Subscriber<'_> {
             let known = &mut self.session.subscriptions;
             known.insert(&filter, SubscriptionLocation::Inbox);
         }
-        self.remove_stored(denied).await?;
+        self.remove_stored(removed).await?;
         self.remove_routes(leaving).await?;
         let intended: Vec<_> = intended.iter().collect();
         match self.add_routes(&intended).await {
@@ -135,4 +139,9 @@ impl Subscriber<'_> {
             }
         }
     }
+}
+
+/// An older version granted `$queue/…` as a plain filter. It gets no message, and UNSUBSCRIBE cannot name it.
+fn is_dead(filter: &FilterSpec) -> bool {
+    !filter.is_shared() && filter.filter.as_bytes().starts_with(QUEUE_PREFIX)
 }
