@@ -14,6 +14,7 @@ mod event;
 mod publish;
 mod receipt;
 mod subscribe;
+mod waiting_repeats;
 
 use std::sync::Arc;
 use std::time::Duration;

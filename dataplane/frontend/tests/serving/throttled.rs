@@ -4,11 +4,11 @@ use std::ops::Range;
 use std::time::Duration;
 
 use tessera_frontend::DropReason;
-use tessera_mqtt::{Disconnect, Packet, Qos, ReasonCode, SubscriptionOptions};
+use tessera_mqtt::{Disconnect, Packet, Publish, Qos, ReasonCode, SubscriptionOptions};
 use tessera_tenancy::{LimitCode, LimitValues, OverRate, TenantSettings};
 use tokio::time::{Instant, sleep, timeout};
 
-use crate::client::{Device, Hello, subscription};
+use crate::client::{Device, Hello, id, message, subscription};
 use crate::clock::until;
 use crate::harness::{ACME, Harness, free, free_but, set_tenant_with, tenant_id};
 use crate::large_messages::{LARGEST, MIB, picture, receives, with_payload};
@@ -250,4 +250,30 @@ async fn a_large_message_and_an_invalid_packet_wait_for_their_turn() {
     expect(&mut dashboard, 0..20).await;
     assert!(receives(&mut dashboard, &[&picture]).await);
     assert_eq!(camera.ended_with().await, ReasonCode::MalformedPacket);
+}
+
+/// ESP-IDF repeats its oldest unacknowledged message every second.
+#[tokio::test(start_paused = true)]
+async fn a_message_that_is_repeated_while_it_waits_is_one_message() {
+    let (harness, mut dashboard) = start(rate(1)).await;
+    let mut device = harness.connected(&silent("board")).await;
+    let publish = |number: u16| {
+        let message = message("t", &number.to_string(), Qos::AtLeastOnce);
+        Publish::new(message, Some(id(number + 1)))
+    };
+    for number in 0..20 {
+        device.send(&Packet::Publish(publish(number))).await;
+    }
+    sleep(3 * SECOND).await;
+    for number in [10, 10, 11, 19] {
+        let mut repeat = publish(number);
+        repeat.dup = true;
+        device.send(&Packet::Publish(repeat)).await;
+    }
+    device.send(&Packet::Publish(publish(20))).await;
+    expect(&mut dashboard, 0..21).await;
+    for number in 1..=21 {
+        assert!(matches!(device.next().await, Packet::PubAck(ack) if ack.packet_id == id(number)));
+    }
+    harness.stop().await;
 }

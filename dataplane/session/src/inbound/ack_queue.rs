@@ -6,7 +6,11 @@ use std::collections::VecDeque;
 use tessera_mqtt::{PacketId, ReasonCode};
 
 use super::event::Ticket;
+use super::waiting_repeats::WaitingRepeats;
 use crate::refusal::Detail;
+
+/// Among how many of the oldest unacknowledged messages a repeated one is looked for. Clients repeat their oldest.
+const REPEAT_SEARCH_MAX: usize = 64;
 
 /// The acknowledgement that the server owes for a PUBLISH.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -51,6 +55,7 @@ struct Entries {
     ring: VecDeque<Entry>,
     /// The ticket of `ring[0]`.
     first: u64,
+    repeats: Option<Box<WaitingRepeats>>,
 }
 
 impl AckQueue {
@@ -82,6 +87,25 @@ impl AckQueue {
         let entries = self.0.as_ref();
         let entry = entries.and_then(|entries| entries.ring.get(entries.index(ticket)?));
         entry.is_some_and(|entry| entry.dup)
+    }
+
+    pub(super) fn waiting_repeats(&mut self) -> &mut WaitingRepeats {
+        self.0
+            .get_or_insert_default()
+            .repeats
+            .get_or_insert_default()
+    }
+
+    /// Takes the next PUBLISH of QoS 1. Returns whether it has arrived before the PUBACK of an earlier copy.
+    #[inline]
+    pub(super) fn take_is_copy(&mut self, packet_id: PacketId, dup: bool) -> bool {
+        let Some(entries) = self.0.as_deref_mut() else {
+            return false;
+        };
+        let repeats = entries.repeats.as_mut();
+        let is_acknowledged = repeats.is_some_and(|repeats| repeats.take(packet_id, dup));
+        let is_same = |entry: &Entry| entry.owed == OwedAck::PubAck && entry.packet_id == packet_id;
+        is_acknowledged || (dup && entries.ring.iter().take(REPEAT_SEARCH_MAX).any(is_same))
     }
 
     /// Neither the PUBLISH with this ticket nor any later one will be acknowledged.
@@ -126,6 +150,11 @@ impl Entries {
         let (reason, detail) = self.ring.front_mut()?.outcome.take()?;
         let entry = self.ring.pop_front()?;
         self.first += 1;
+        if let Some(repeats) = &mut self.repeats
+            && entry.owed == OwedAck::PubAck
+        {
+            repeats.note_acknowledged(entry.packet_id);
+        }
         Some(ReadyAck {
             owed: entry.owed,
             packet_id: entry.packet_id,

@@ -92,6 +92,17 @@ impl Inbound {
         self.ack_queue.is_dup(ticket)
     }
 
+    /// The caller begins to read ahead, and counts all waiting packets anew for [`Self::note_waiting_repeats`].
+    pub fn forget_waiting_repeats(&mut self) {
+        self.ack_queue.waiting_repeats().forget_arrivals();
+    }
+
+    /// So many more PUBLISH packets of QoS 1 with DUP have arrived, and will be handled later. Such a packet is no new message if it
+    /// has arrived before the PUBACK of its packet identifier.
+    pub fn note_waiting_repeats(&mut self, count: u64) {
+        self.ack_queue.waiting_repeats().note_arrived(count);
+    }
+
     /// Whether a PUBACK, PUBREC or PUBCOMP is still missing for an accepted message.
     pub fn owes_acknowledgements(&self) -> bool {
         self.state == State::Online && self.has_unanswered_publishes()
@@ -256,6 +267,9 @@ impl Inbound {
     /// A version 3 client that has lost its state may use an identifier that it has never released.
     /// There is no code to tell it, and otherwise it would send the same message for ever.
     fn receive_qos1(&mut self, packet_id: PacketId, dup: bool) -> Result<Received, Violation> {
+        if self.ack_queue.take_is_copy(packet_id, dup) {
+            return Ok(Received::Known);
+        }
         if self.client.version.is_v5() && self.receipts.stage(packet_id).is_some() {
             return self.refuse_identifier(OwedAck::PubAck, packet_id);
         }

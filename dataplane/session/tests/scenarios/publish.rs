@@ -70,6 +70,26 @@ fn v5_mqtt_4_3_2_5_an_identifier_is_a_new_message_after_its_puback() {
 }
 
 #[test]
+fn a_repeat_is_a_new_message_only_if_it_arrives_after_the_puback() {
+    for version in ALL {
+        let mut pair = Pair::online(version);
+        let mut repeat = publish_of("t", 1, 1);
+        repeat.dup = true;
+        let repeat = Packet::Publish(repeat);
+        let ticket = pair.publish(1, 1).ticket.unwrap();
+        assert!(matches!(pair.send(repeat.clone()), Event::Nothing));
+        pair.inbound.note_waiting_repeats(2);
+        pair.settle(ticket, ReasonCode::Success);
+        pair.inbound.note_waiting_repeats(1);
+        for _arrived_before in 0..2 {
+            assert!(matches!(pair.send(repeat.clone()), Event::Nothing));
+        }
+        assert_eq!(pair.receive(), [Packet::PubAck(Ack::new(id(1)))]);
+        assert!(matches!(pair.send(repeat), Event::Publish(_)));
+    }
+}
+
+#[test]
 fn v5_mqtt_4_6_0_2_and_3_acknowledgements_leave_in_publish_order() {
     for version in ALL {
         let mut pair = Pair::online(version);

@@ -106,6 +106,7 @@ impl Serving {
         let mut packets =
             WaitingPackets::new(self.link.decoder.clone(), may_pings_overtake, tenant_bytes);
         packets.push(std::mem::take(&mut self.link.unread));
+        self.link.inbound.forget_waiting_repeats();
         self.session.behind_mut()?.packets = Some(packets);
         self.sort_in_turns().await
     }
@@ -214,6 +215,11 @@ impl Serving {
             let sorted = self.handle_overtaking(&mut qos2);
             qos2.store(&self.state, &mut self.session);
             is_sorted = sorted?;
+            if let Some(packets) = &mut self.session.behind_mut()?.packets {
+                self.link
+                    .inbound
+                    .note_waiting_repeats(packets.take_repeats());
+            }
             self.pass_on_acknowledgements();
             self.exchange_in_turns().await?;
             self.turn_permit = None;

@@ -52,6 +52,8 @@ pub(crate) struct WaitingPackets {
     /// A copy, so that an invalid packet fails the connection's own decoder only in its turn.
     decoder: Decoder,
     may_pings_overtake: bool,
+    /// Sorted PUBLISH packets of QoS 1 with DUP that nobody has asked for yet.
+    repeats: u64,
     /// The bytes in the chunks of all connections of the tenant.
     tenant_bytes: Arc<AtomicUsize>,
 }
@@ -115,6 +117,7 @@ impl WaitingPackets {
             position: Position::BetweenPackets,
             decoder,
             may_pings_overtake,
+            repeats: 0,
             tenant_bytes,
         }
     }
@@ -165,6 +168,11 @@ impl WaitingPackets {
         None
     }
 
+    /// How many PUBLISH packets of QoS 1 with DUP were sorted since the last call.
+    pub(crate) fn take_repeats(&mut self) -> u64 {
+        std::mem::take(&mut self.repeats)
+    }
+
     /// Removes the oldest sorted bytes. They may end within a packet.
     pub(crate) fn pop(&mut self) -> Option<Vec<u8>> {
         let chunk = self.chunks.pop_front()?;
@@ -206,6 +214,7 @@ impl WaitingPackets {
 
     fn begin_packet(&mut self, len: usize) {
         let is_qos0 = is_qos0_publish(self.unsorted[0]);
+        self.repeats += u64::from(is_qos1_repeat(self.unsorted[0]));
         self.keep(1);
         if let Some(chunk) = self.chunks.back_mut() {
             chunk.qos0_messages += u64::from(is_qos0);
@@ -262,6 +271,11 @@ pub(crate) fn count_qos0_messages(mut bytes: &[u8]) -> u64 {
 const fn is_qos0_publish(first_byte: u8) -> bool {
     const QOS_BITS: u8 = 0b0110;
     first_byte >> 4 == PacketType::Publish as u8 && first_byte & QOS_BITS == 0
+}
+
+const fn is_qos1_repeat(first_byte: u8) -> bool {
+    const DUP_AND_QOS_BITS: u8 = 0b1110;
+    first_byte >> 4 == PacketType::Publish as u8 && first_byte & DUP_AND_QOS_BITS == 0b1010
 }
 
 #[cfg(test)]
