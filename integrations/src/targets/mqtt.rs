@@ -194,8 +194,6 @@ impl MqttTarget {
     /// Sends in order without waiting, and collects the responses as they come.
     async fn publish(&self, client: &Client, messages: Vec<Message>) -> Vec<Answer> {
         let mut answers: Vec<Answer> = vec![None; messages.len()];
-        let is_qos_0 = |index: &usize| messages[*index].qos == Qos::AtMostOnce;
-        let of_qos_0: Vec<usize> = (0..messages.len()).filter(is_qos_0).collect();
         let sending = seconds_to_send(messages.iter().map(Message::body_bytes).sum());
         let patience = |has_responded: bool| {
             let may_discard = !self.destination.is_own() && (has_responded || self.is_careful());
@@ -210,17 +208,8 @@ impl MqttTarget {
         while let Ok(Some((index, answer))) =
             timeout(patience(has_responded), acknowledged.next()).await
         {
-            has_responded |= !of_qos_0.contains(&index);
+            has_responded = true;
             answers[index] = Some(answer.map(drop));
-        }
-        // QoS 0 has no acknowledgement. The response to a later packet shows that the broker has read it.
-        if !of_qos_0.is_empty() {
-            let read = timeout(patience(has_responded), client.ping()).await.ok();
-            for index in of_qos_0 {
-                if answers[index] == Some(Ok(())) {
-                    answers[index].clone_from(&read);
-                }
-            }
         }
         answers
     }

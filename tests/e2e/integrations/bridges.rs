@@ -68,7 +68,7 @@ async fn check_answers(rig: &Rig) {
         let mut answer = next(&mut flow).await;
         answer.topic = "down".try_into().unwrap();
         flow.client.publish(answer).await.unwrap();
-        assert_eq!(next(&mut device).await.qos, qos);
+        assert_eq!(next(&mut device).await.qos, Qos::AtLeastOnce);
     }
     for name in ["in", "out"] {
         assert_eq!(rig.account_for(name, 2).await.delivered, 2);

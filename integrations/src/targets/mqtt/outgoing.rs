@@ -33,8 +33,9 @@ impl Outgoing {
 
     pub(super) fn message(&self, record: &Record, can_retain: bool) -> Result<Message, Failure> {
         let mut message = record.message.clone();
-        // QoS 2 would not prevent the duplicates after a failure, and many brokers lack it.
-        message.qos = message.qos.min(Qos::AtLeastOnce);
+        // Only an acknowledgement shows that the broker has taken it. QoS 2 would not prevent the duplicates after a failure, and many
+        // brokers lack it.
+        message.qos = Qos::AtLeastOnce;
         message.retain &= can_retain;
         (message.properties, message.expiry_seconds) = match self.has_properties {
             true => (self.properties(record)?, message.expiry_seconds),

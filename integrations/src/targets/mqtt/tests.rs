@@ -19,7 +19,6 @@ struct Remote {
     only_qos_0: bool,
     /// It refuses each of these payloads once.
     over_rate: Vec<&'static str>,
-    closes_at_ping: bool,
     taken: Vec<String>,
     subscriptions: usize,
 }
@@ -71,7 +70,7 @@ impl Remote {
             let granted = tessera_mqtt::SubAck::new(subscribe.packet_id, vec![ReasonCode::Success]);
             return Ok(Some(Packet::SubAck(granted)));
         }
-        match packet == Packet::PingReq && !self.closes_at_ping {
+        match packet == Packet::PingReq {
             true => Ok(Some(Packet::PingResp)),
             false => Err(io::ErrorKind::ConnectionAborted.into()),
         }
@@ -147,18 +146,18 @@ async fn a_retained_message_never_overtakes() {
 }
 
 #[tokio::test]
-async fn qos_0_counts_as_delivered_only_when_the_broker_has_read_it() {
+async fn qos_0_counts_as_delivered_only_when_the_broker_has_acknowledged_it() {
     let remote = Remote {
-        closes_at_ping: true,
+        over_rate: vec!["a1"],
         ..Remote::default()
     };
-    let (_server, remote, mut target) = remote.start("out").await;
+    let (_server, _, mut target) = remote.start("out").await;
     let mut waiting = records(&["a1", "a2"], Qos::AtMostOnce);
     assert!(write(&mut target, &mut waiting).await.is_err());
     assert_eq!(waiting.len(), 2);
-    remote.lock().closes_at_ping = false;
-    write(&mut target, &mut waiting).await.unwrap();
-    assert!(waiting.is_empty());
+    while !waiting.is_empty() {
+        write(&mut target, &mut waiting).await.unwrap();
+    }
 }
 
 #[tokio::test(start_paused = true)]
