@@ -196,7 +196,7 @@ impl Schedule {
             } => {
                 self.note_sent(now, &write, &sent);
                 self.pace.pause_for(now, asked_pause);
-                let slow = self.time(now, &write);
+                let slow = self.time(now, &write, &sent);
                 let failure = sent.failure.as_ref();
                 let may_repeat = write.queue == Queue::Fresh
                     && slow.is_none()
@@ -238,10 +238,11 @@ impl Schedule {
     }
 
     /// Returns the number of the write, if it has been slow.
-    fn time(&mut self, now: Instant, write: &Write) -> Option<u64> {
+    fn time(&mut self, now: Instant, write: &Write, sent: &Sent) -> Option<u64> {
         let (took, number) = (now - write.began, self.writes);
         let is_slow = self.speed.is_slow(took);
-        if write.queue != Queue::Alone {
+        // A target that is down fails fast, and every later write would be slow beside that.
+        if write.queue != Queue::Alone && sent.failure.is_none() {
             self.speed.note(took);
         }
         self.writes += 1;

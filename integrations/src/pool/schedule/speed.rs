@@ -7,7 +7,7 @@ const SLOW_MIN: Duration = Duration::from_secs(1);
 /// How many times longer than usual a slow write takes.
 const SLOW_FACTOR: u32 = 4;
 
-/// The durations of the last writes that were open to all tenants.
+/// The durations of the last successful writes that were open to all tenants.
 #[derive(Debug, Default)]
 pub(super) struct Speed([Duration; 8]);
 

@@ -370,6 +370,21 @@ fn tenants_keep_sharing_writes_to_a_target_that_is_slow_for_all() {
 }
 
 #[test]
+fn tenants_share_writes_to_a_slow_target_again_after_its_outage() {
+    let delays = worst_delays((30, Standing::Good), |time, _| match time.as_secs() {
+        30..45 => {
+            let failure = Failure {
+                retry_after: Some(Duration::from_secs(1)),
+                ..Failure::unreached("502")
+            };
+            (Duration::from_millis(10), Some(failure))
+        }
+        _ => (Duration::from_millis(1_100), None),
+    });
+    assert_within(7, &delays);
+}
+
+#[test]
 fn what_kafka_has_taken_of_a_failed_write_is_not_written_again() {
     let mut run = Run::new();
     let [mut whole, mut half, _none] =
