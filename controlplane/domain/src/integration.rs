@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 use serde::{Deserialize, Serialize};
 use tessera_tenancy::backup::Checksum;
 use tessera_tenancy::integration::{CONSUMERS_MAX, NAME_PREFIX};
-use tessera_tenancy::{ObjectId, ObjectName};
+use tessera_tenancy::{LimitCode, ObjectId, ObjectName};
 
 use crate::stored::check_filter;
 use crate::text::Violation;
@@ -119,6 +119,23 @@ pub fn check_filters(filters: &[String]) -> Result<(), Violation> {
         };
         checked
             .map_err(|detail| Violation::new(format!("/filters/{at}"), "invalid_filter", detail))?;
+    }
+    Ok(())
+}
+
+/// Checks that nodes can subscribe to new `filters`. Stored ones may have more levels.
+pub fn check_filter_levels(filters: &[String]) -> Result<(), Violation> {
+    let max = LimitCode::TopicLevelsMax.row().value_max;
+    for (at, filter) in filters.iter().enumerate() {
+        let levels = filter.split('/').count() as u64;
+        if levels > max {
+            let detail = format!("must have at most {max} levels, has {levels}");
+            return Err(Violation::new(
+                format!("/filters/{at}"),
+                "invalid_filter",
+                detail,
+            ));
+        }
     }
     Ok(())
 }

@@ -6,7 +6,8 @@ use serde_json::json;
 use tessera_api_types::{ErrorCode, IntegrationPut, IntegrationTarget, Secret, TargetSettings};
 use tessera_domain::Violation;
 use tessera_domain::integration::{
-    DEFINITIONS_BYTES_MAX, Definition, FORMER_FILTERS_MAX, Pause, check_consumers, check_filters,
+    DEFINITIONS_BYTES_MAX, Definition, FORMER_FILTERS_MAX, Pause, check_consumers,
+    check_filter_levels, check_filters,
 };
 use tessera_store::{IntegrationNew, Tx};
 use tessera_tenancy::integration::{self, Direction};
@@ -40,7 +41,8 @@ impl Wanted {
         former: Option<&Opened>,
     ) -> Result<Self, ApiError> {
         let consumers = put.consumers.unwrap_or(1);
-        let mut faults = Vec::from_iter(check_filters(&put.filters).err());
+        let filters = check_filters(&put.filters).and_then(|()| check_filter_levels(&put.filters));
+        let mut faults = Vec::from_iter(filters.err());
         faults.extend(check_consumers(consumers).err());
         let former_target = former.map(|former| &former.target);
         faults.extend(target::check_and_complete(

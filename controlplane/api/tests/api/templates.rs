@@ -271,6 +271,11 @@ async fn a_template_with_a_wrong_entry_is_refused_whole_and_the_entry_is_named()
         ("/event_webhooks", Value::Object(webhooks.collect()), ""),
         ("/event_webhooks/events/url", json!("ftp://example.com"), ""),
         ("/integrations/hook/filters", json!([]), ""),
+        (
+            "/integrations/hook/filters",
+            json!(["a/".repeat(128)]),
+            "/0",
+        ),
         ("/integrations/hook/consumers", json!(2), ""),
         (
             "/integrations/bridge",
