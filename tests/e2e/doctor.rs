@@ -3,10 +3,11 @@
 use std::fs;
 use std::process::Output;
 
+use rumqttc::QoS;
 use serde_json::Value;
 use tokio::process::Command;
 
-use crate::clients::Login;
+use crate::clients::{Login, v311};
 use crate::dev::{Sandbox, TESSERA, text};
 
 #[tokio::test]
@@ -62,7 +63,20 @@ async fn all_commands_work_over_tls_and_the_doctor_names_what_is_wrong() {
     assert_eq!(names.collect::<Vec<_>>(), expected);
 
     check_refusals(&sandbox, &ready).await;
+    check_session_stays(&sandbox, &Login::of(&ready, 0)).await;
     dev.stop().await;
+}
+
+async fn check_session_stays(sandbox: &Sandbox, login: &Login) {
+    let mut pump = v311::Client::connect(login, "pump", false).await;
+    pump.subscribe("down/pump", QoS::AtLeastOnce).await;
+    drop(pump);
+    succeeded(&sandbox.tessera("pub --qos 1 down/pump stop").await);
+    let checked = sandbox.tessera("doctor --client-id pump").await;
+    succeeded(&checked);
+    assert!(text(&checked.stdout).contains("under another ID"));
+    let mut pump = v311::Client::connect(login, "pump", false).await;
+    assert_eq!(pump.next().await.payload, "stop");
 }
 
 async fn check_refusals(sandbox: &Sandbox, ready: &Value) {

@@ -19,6 +19,9 @@ use report::Report;
 /// The topic for a `tessera dev`, whose first credential may use every topic.
 const DEV_TOPIC: &str = "tessera/doctor";
 
+const CLIENT_ID_ADVICE: &str = "the checks ran under another ID, so that the device keeps its session; if its rights depend on its ID, \
+    ask `tessera policy test TENANT --credential USER --client-id ID`";
+
 #[derive(Debug, clap::Args)]
 pub(crate) struct DoctorArgs {
     #[command(flatten)]
@@ -35,7 +38,9 @@ pub(crate) struct DoctorArgs {
 }
 
 impl DoctorArgs {
-    pub(crate) async fn run(self) -> anyhow::Result<()> {
+    pub(crate) async fn run(mut self) -> anyhow::Result<()> {
+        // A login with it would disconnect the device, and erase its session with the messages that wait for it.
+        let has_client_id = self.mqtt.take_client_id().is_some();
         let context = self.mqtt.context()?;
         let target = self.mqtt.target_over_tls(context.as_ref())?;
         let is_dev = !self.mqtt.names_server();
@@ -50,6 +55,9 @@ impl DoctorArgs {
         let _stopped = self
             .check(&target, api_url.as_deref(), topic, &mut report)
             .await;
+        if has_client_id {
+            report.skip("client ID", CLIENT_ID_ADVICE);
+        }
         report.print(self.output)?;
         match report.failures() {
             0 => Ok(()),

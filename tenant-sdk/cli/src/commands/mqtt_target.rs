@@ -140,6 +140,11 @@ impl MqttArgs {
         self.context.read()
     }
 
+    /// Removes the client identifier from these options.
+    pub(crate) const fn take_client_id(&mut self) -> Option<String> {
+        self.client_id.take()
+    }
+
     /// Whether an option names the server.
     pub(crate) const fn names_server(&self) -> bool {
         self.url.is_some() || self.host.is_some()
