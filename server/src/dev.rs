@@ -4,7 +4,7 @@
 //! - [`folder`], [`ephemeral`], [`private_file`], [`keys`], [`certificates`], [`state`], [`ports`]: the data
 //!   folder, its files, and the ports.
 //! - [`postgres`]: the private database.
-//! - [`launch`], [`child`], [`process`], [`backoff`], [`supervise`]: start, restart and stop the child processes.
+//! - [`launch`], [`child`], [`process`], [`supervise`]: start, restart and stop the child processes.
 //! - [`seed`]: creates tenants, secrets and users through the API. [`ready`]: the file for scripts. [`banner`]: the text for
 //!   people.
 //! - [`demo`]: the simulated devices of `--demo`.
@@ -18,7 +18,6 @@
 //! - Everything runs on the main thread: the kernel ends a child when the thread that started it ends.
 //! - No process has a secret in its arguments, and every file with a secret has mode 0600.
 
-mod backoff;
 mod banner;
 mod certificates;
 mod child;

@@ -12,6 +12,7 @@ use parking_lot::Mutex;
 use sha2::{Digest as _, Sha256};
 use tessera_frontend::RESPONSE_LOCK_PREFIX;
 use tessera_mqtt::TopicName;
+use tessera_outage::Pauses;
 use tessera_tenancy::{MessageError, MessageErrorCode, TenantId};
 use tokio::sync::OwnedMutexGuard;
 use tokio::time::{Instant, sleep, timeout_at};
@@ -104,14 +105,14 @@ async fn lock_on_all_nodes(
     name: &TopicName,
     deadline: Instant,
 ) -> Result<Subscribed, MessageError> {
-    let mut pause = PAUSE_MIN;
+    let mut pauses = Pauses::new(PAUSE_MIN, PAUSE_MAX);
     loop {
         match Subscribed::new(client, name, Correlation::default(), deadline).await {
             Err(error) if error.code == MessageErrorCode::LimitReached => {}
             outcome => return outcome,
         }
+        let pause = pauses.next_pause();
         sleep(pause + pause * u32::from(random()?[0]) / 256).await;
-        pause = PAUSE_MAX.min(pause * 2);
     }
 }
 

@@ -6,9 +6,8 @@
 //! - `reports`: a report is repeated until it is accepted, and counts once. `meter_reports`: the same across restarts of the node.
 //! - `requests`: a request is never repeated, and its response only for a moment.
 //!
-//! They share [`ControlPlane`], which signs what they send, and `backoff`. `endpoint` says where the control plane is.
+//! They share [`ControlPlane`], which signs what they send. `endpoint` says where the control plane is.
 
-mod backoff;
 mod check_in;
 mod endpoint;
 mod meter_reports;
@@ -23,7 +22,7 @@ use std::time::Duration;
 use reqwest::header::CONTENT_TYPE;
 use reqwest::{Client, Method, RequestBuilder, Response};
 use serde::Serialize;
-use tessera_outage::{Outage, with_causes};
+use tessera_outage::{Outage, Pauses, with_causes};
 use tessera_tenancy::FrameKey;
 
 pub(crate) use self::check_in::CheckInClient;
@@ -40,6 +39,12 @@ pub(crate) use self::requests::{RequestHandler, RequestPoller};
 const OUTAGE_TOLERATED: Duration = Duration::from_secs(1);
 /// One kind of request that fails for longer is logged. An outage of the whole control plane is noticed sooner.
 const FAILURES_TOLERATED: Duration = Duration::from_secs(10);
+/// The pause before a failed request is first sent again.
+const FIRST_PAUSE: Duration = Duration::from_millis(100);
+
+const fn pauses_up_to(longest: Duration) -> Pauses {
+    Pauses::new(FIRST_PAUSE, longest)
+}
 
 /// Sends signed HTTP requests to the control plane. Clones share their connections.
 #[derive(Debug, Clone)]

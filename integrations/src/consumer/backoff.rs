@@ -2,6 +2,8 @@
 
 use std::time::Duration;
 
+use tessera_outage::Pauses;
+
 use crate::system::random;
 
 const FIRST_PAUSE: Duration = Duration::from_millis(100);
@@ -25,7 +27,7 @@ impl Backoff {
     pub(super) fn next_pause(&mut self, asked: Option<Duration>) -> Duration {
         let pause = match self.failures {
             SHORT_PAUSES.. => LONG_PAUSE,
-            failures => SHORT_PAUSE_MAX.min(FIRST_PAUSE * 2_u32.saturating_pow(failures)),
+            failures => Pauses::new(FIRST_PAUSE, SHORT_PAUSE_MAX).after(failures),
         };
         self.failures = self.failures.saturating_add(1);
         pause.max(asked.unwrap_or_default().min(ASKED_PAUSE_MAX))

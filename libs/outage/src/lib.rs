@@ -1,19 +1,24 @@
-//! Decides when a failure that repeats is logged: once when it begins, and once when it ends.
+//! Failures that repeat: they are logged once when they begin and once when they end, and attempts get longer pauses.
 //!
 //! # Contents
 //! - [`Outage`]: follows the attempts at one thing, such as reaching the database.
+//! - [`Pauses`]: how long to wait before the next attempt.
 //! - [`with_causes`]: the text of an error and of its causes.
 //!
 //! # Decisions
 //! - The caller writes the lines, so that they have its module and its fields. Both are warnings: whoever sees the
 //!   beginning must see the end.
+//! - The SDK uses this crate, so it has no dependencies.
 
 #![warn(missing_docs)]
 
+mod pauses;
+
 use std::error::Error;
+use std::sync::{Mutex, MutexGuard, PoisonError};
 use std::time::{Duration, Instant};
 
-use parking_lot::Mutex;
+pub use pauses::Pauses;
 
 /// An outage ends only after this time without a failure, so that attempts which fail and succeed in turn are one outage.
 const CALM: Duration = Duration::from_secs(1);
@@ -64,11 +69,16 @@ impl Outage {
 
     /// Whether attempts fail at present.
     pub fn is_failing(&self) -> bool {
-        !matches!(*self.state.lock(), State::Working)
+        !matches!(*self.state(), State::Working)
+    }
+
+    /// Each change of the state is one assignment, so a panic cannot leave it half made.
+    fn state(&self) -> MutexGuard<'_, State> {
+        self.state.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
     fn note_failure_at(&self, now: Instant) -> bool {
-        let mut state = self.state.lock();
+        let mut state = self.state();
         let (since, was_reported) = match *state {
             State::Working => (now, false),
             State::Failing { since } => (since, false),
@@ -87,7 +97,7 @@ impl Outage {
 
     /// Most attempts succeed, and need no clock.
     fn note_success_at(&self, now: impl FnOnce() -> Instant) -> Option<Duration> {
-        let mut state = self.state.lock();
+        let mut state = self.state();
         let State::Reported {
             since,
             last_failure,

@@ -10,10 +10,10 @@ use std::process::ExitStatus;
 use std::sync::{Arc, Mutex, PoisonError};
 use std::time::Duration;
 
+use tessera_outage::Pauses;
 use tokio::sync::{mpsc, watch};
 use tokio::time::{Instant, sleep};
 
-use super::backoff::Backoff;
 use super::child::{Program, RunningProcess, log_tail};
 use super::process::{ProcessFile, ProcessRecord, Role, STOP_TIMEOUT};
 
@@ -21,6 +21,10 @@ use super::process::{ProcessFile, ProcessRecord, Role, STOP_TIMEOUT};
 const CHECK_INTERVAL: Duration = Duration::from_millis(20);
 /// How often a process is started that has never been ready. Then `dev` gives up.
 const STARTS_MAX: u32 = 5;
+/// The pauses before a process that has ended is started again.
+const RESTART_PAUSES: Pauses = Pauses::new(Duration::from_millis(100), Duration::from_secs(10));
+/// After a run of at least this length, the pauses begin again with the first one.
+const LONG_RUN: Duration = Duration::from_secs(5);
 /// How long the first start of a process may take until it is ready.
 const FIRST_READY_TIMEOUT: Duration = Duration::from_secs(90);
 /// How long a process may take to end after the second stop signal.
@@ -63,7 +67,7 @@ pub(crate) async fn supervise(
     events: mpsc::Sender<Event>,
 ) -> io::Result<()> {
     let role = program.role;
-    let mut backoff = Backoff::default();
+    let mut pauses = RESTART_PAUSES;
     let (mut was_ready, mut starts) = (false, 0);
     loop {
         starts += 1;
@@ -81,7 +85,10 @@ pub(crate) async fn supervise(
             };
             return send(&events, event).await;
         }
-        let pause = backoff.pause_after(started.elapsed());
+        if started.elapsed() >= LONG_RUN {
+            pauses.reset();
+        }
+        let pause = pauses.next_pause();
         send(&events, Event::Ended { role, how, pause }).await?;
         tokio::select! {
             () = sleep(pause) => {}

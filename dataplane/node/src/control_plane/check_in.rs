@@ -15,9 +15,10 @@ use tessera_shard::NodeIdentity;
 use tessera_tenancy::{
     CheckIn, CheckInResponse, ClusterLevel, FrameKey, KeyFingerprint, NodeId, NodeProfile,
 };
+use tokio::time::sleep;
 use tracing::warn;
 
-use super::backoff::Backoff;
+use super::pauses_up_to;
 use super::{ControlPlane, nonce};
 use crate::acceptance::{Acceptance, LastResponse, Verdict};
 use crate::cluster::Quorums;
@@ -122,7 +123,7 @@ impl CheckInClient {
             last,
             ..Memory::default()
         };
-        let mut backoff = Backoff::new(PAUSE);
+        let mut pauses = pauses_up_to(PAUSE);
         loop {
             let outcome = self.check_in(memory.last.as_ref()).await;
             self.log_outage(outcome.as_ref().err());
@@ -135,9 +136,9 @@ impl CheckInClient {
             };
             if self.announce(verdict) {
                 // The control plane lists the problem only when the next check-in has named it.
-                backoff.reset();
+                pauses.reset();
             }
-            backoff.wait().await;
+            sleep(pauses.next_pause()).await;
         }
     }
 

@@ -4,9 +4,10 @@
 use reqwest::StatusCode;
 use tessera_shard::Clock;
 use tessera_tenancy::MeterReport;
+use tokio::time::sleep;
 use tokio_util::sync::CancellationToken;
 
-use super::backoff::Backoff;
+use super::pauses_up_to;
 use super::reports::{NotTaken, RESPONSE_TIMEOUT, RETRY_MAX, ReportError};
 use super::{Attempts, ControlPlane};
 use crate::acceptance::{Acceptance, Verdict};
@@ -37,7 +38,7 @@ impl MeterReportSender {
         date: &Clock,
         stop: &CancellationToken,
     ) -> Result<(), ReportError> {
-        let mut backoff = Backoff::new(RETRY_MAX);
+        let mut pauses = pauses_up_to(RETRY_MAX);
         loop {
             // The tenants of another cluster are not billed for what happens in this one.
             tokio::select! {
@@ -59,7 +60,7 @@ impl MeterReportSender {
                 Ok(status) => self.attempts.note_failure(&NotTaken(status)),
                 Err(error) => self.attempts.note_failure(&error),
             }
-            let waited = stop.run_until_cancelled(backoff.wait()).await;
+            let waited = stop.run_until_cancelled(sleep(pauses.next_pause())).await;
             waited.ok_or(ReportError::Stopping)?;
         }
     }

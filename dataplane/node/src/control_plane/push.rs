@@ -12,11 +12,12 @@ use tessera_config::{Config, Progress, PushRefused, PushStream};
 use tessera_tenancy::{ClusterLevel, ConfigReport, Frame, Incarnation, NodeId};
 use tokio::sync::{mpsc, watch};
 use tokio::task::JoinSet;
+use tokio::time::sleep;
 use tokio_util::sync::CancellationToken;
 use tracing::{info, warn};
 
-use super::backoff::Backoff;
 use super::endpoint::tls_problem;
+use super::pauses_up_to;
 use super::{Attempts, ControlPlane, nonce};
 use crate::config_gate::ConfigGate;
 
@@ -114,7 +115,7 @@ impl PushClient {
     /// Runs until `shutdown`, or until the configuration's disk fails. Then it cancels `failed`, and the
     /// process must end.
     pub(crate) async fn run(mut self, shutdown: CancellationToken, failed: CancellationToken) {
-        let mut backoff = Backoff::new(RETRY_MAX);
+        let mut pauses = pauses_up_to(RETRY_MAX);
         loop {
             let before = self.config.history_point();
             let outcome = tokio::select! {
@@ -123,7 +124,7 @@ impl PushClient {
             };
             let Err(error) = outcome;
             if self.config.history_point() != before {
-                backoff.reset();
+                pauses.reset();
             }
             self.note(&error);
             if matches!(&error, PushStreamError::Refused(refused) if refused.is_fatal()) {
@@ -132,7 +133,7 @@ impl PushClient {
             }
             tokio::select! {
                 () = shutdown.cancelled() => return,
-                () = backoff.wait() => {}
+                () = sleep(pauses.next_pause()) => {}
             }
         }
     }

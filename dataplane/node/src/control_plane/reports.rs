@@ -11,10 +11,11 @@ use std::time::Duration;
 use reqwest::StatusCode;
 use tessera_tenancy::{Incarnation, NodeId, NumberedReport, Report, ReportBatch};
 use tokio::sync::{mpsc, oneshot};
+use tokio::time::sleep;
 use tokio_util::sync::CancellationToken;
 use tracing::error;
 
-use super::backoff::Backoff;
+use super::pauses_up_to;
 use super::{Attempts, ControlPlane};
 use crate::acceptance::{Acceptance, Verdict};
 
@@ -135,7 +136,7 @@ impl ReportSender {
 
     /// Sends one batch until it is accepted. The control plane counts it once, however often it arrives.
     async fn send(&self, batch: &ReportBatch) -> Result<(), ReportError> {
-        let mut backoff = Backoff::new(RETRY_MAX);
+        let mut pauses = pauses_up_to(RETRY_MAX);
         loop {
             // The usage that another cluster measures would replace the true one.
             self.acceptance.until(Verdict::is_member).await;
@@ -154,7 +155,7 @@ impl ReportSender {
                 Ok(status) => self.attempts.note_failure(&NotTaken(status)),
                 Err(error) => self.attempts.note_failure(&error),
             }
-            backoff.wait().await;
+            sleep(pauses.next_pause()).await;
         }
     }
 }

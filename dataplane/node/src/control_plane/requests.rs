@@ -15,11 +15,12 @@ use tessera_tenancy::{
     FrameKey, NodeId, NodeRequest, NodeResponse, RequestBatch, RequestPoll, ResponseEnvelope,
 };
 use tokio::sync::Semaphore;
+use tokio::time::sleep;
 use tokio_util::sync::CancellationToken;
 use tokio_util::task::TaskTracker;
 use tracing::debug;
 
-use super::backoff::Backoff;
+use super::pauses_up_to;
 use super::{ControlPlane, nonce};
 
 /// Requests that are handled at once. While there are so many, no more are fetched.
@@ -77,18 +78,18 @@ impl<H: RequestHandler> RequestPoller<H> {
 
     async fn poll_for_ever(&self, handling: &TaskTracker, shutdown: &CancellationToken) {
         let permits = Arc::new(Semaphore::new(HANDLED_MAX));
-        let mut backoff = Backoff::new(RETRY_MAX);
+        let mut pauses = pauses_up_to(RETRY_MAX);
         let attempts = self.control_plane.attempts("polling for requests");
         loop {
             let requests = match self.poll().await {
                 Ok(requests) => requests,
                 Err(error) => {
                     attempts.note_failure(&error);
-                    backoff.wait().await;
+                    sleep(pauses.next_pause()).await;
                     continue;
                 }
             };
-            backoff.reset();
+            pauses.reset();
             attempts.note_success();
             for request in requests {
                 let Ok(permit) = Arc::clone(&permits).acquire_owned().await else {
@@ -145,7 +146,7 @@ impl<H: RequestHandler> RequestPoller<H> {
             request_id: request.id,
             response: self.handler.handle(request).await,
         };
-        let mut backoff = Backoff::new(RETRY_MAX);
+        let mut pauses = pauses_up_to(RETRY_MAX);
         for attempt in 1..=RESPONSE_ATTEMPTS {
             let sent =
                 self.control_plane
@@ -155,7 +156,7 @@ impl<H: RequestHandler> RequestPoller<H> {
             };
             debug!(node = %self.node, %error, attempt, "a response is not delivered");
             if attempt < RESPONSE_ATTEMPTS {
-                backoff.wait().await;
+                sleep(pauses.next_pause()).await;
             }
         }
     }

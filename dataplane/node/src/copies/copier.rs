@@ -11,7 +11,7 @@ use parking_lot::Mutex;
 use tessera_cluster::Link;
 use tessera_config::{Config, CopyCursor, TenantName};
 use tessera_frontend::TenantCopier;
-use tessera_outage::Outage;
+use tessera_outage::{Outage, Pauses};
 use tessera_tenancy::{NodeId, TenantId};
 use tokio::sync::Semaphore;
 use tokio::task::spawn_blocking;
@@ -192,8 +192,8 @@ impl Copier {
         Step: Future<Output = Result<T, StepError>>,
     {
         let Shared { source, outage, .. } = &*self.shared;
-        let (began, mut pause, mut turn) =
-            (Instant::now(), FIRST_PAUSE, source.load(Ordering::Relaxed));
+        let (began, mut turn) = (Instant::now(), source.load(Ordering::Relaxed));
+        let mut pauses = Pauses::new(FIRST_PAUSE, PAUSE_MAX);
         while began.elapsed() < WAIT_MAX {
             let outcome = match self.source_at(turn) {
                 Some(node) => step(node).await,
@@ -212,8 +212,8 @@ impl Copier {
                 }
                 Err(error) => debug!(%error, "a step of a copy is repeated"),
             }
-            sleep(pause).await;
-            (pause, turn) = (PAUSE_MAX.min(pause * 2), turn.wrapping_add(1));
+            sleep(pauses.next_pause()).await;
+            turn = turn.wrapping_add(1);
         }
         None
     }

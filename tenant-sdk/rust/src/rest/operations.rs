@@ -3,6 +3,7 @@
 use std::time::Duration;
 
 use tessera_api_types::{Operation, OperationState, WriteAccepted};
+use tessera_outage::Pauses;
 use tessera_tenancy::OperationId;
 use tokio::time::Instant;
 
@@ -11,16 +12,13 @@ use super::client::{Client, Response};
 use super::error::Error;
 use super::generated::{DeleteTenant, DeleteUnknownTenant};
 
-/// Pause before an operation is asked for again, at first …
-const ASK_AGAIN_MIN: Duration = Duration::from_millis(100);
-/// … and at most.
-const ASK_AGAIN_MAX: Duration = Duration::from_secs(5);
+/// The pauses before an operation is asked for again.
+const ASK_AGAIN: Pauses = Pauses::new(Duration::from_millis(100), Duration::from_secs(5));
 
 /// A deletion that has begun. The nodes remove the data.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Deletion {
-    /// Tells when they have: see [`Client::finished_operation`]. `None` from a control plane that is older than
-    /// operations.
+    /// Tells when they have: see [`Client::finished_operation`]. `None` if the response has no `Location`.
     pub operation: Option<OperationId>,
     /// `Some` if some live node had not applied it in time.
     pub accepted: Option<WriteAccepted>,
@@ -58,14 +56,14 @@ impl Client {
         limit: Duration,
     ) -> Result<Operation, Error> {
         let deadline = Instant::now() + limit;
-        let mut pause = ASK_AGAIN_MIN;
+        let mut pauses = ASK_AGAIN;
         loop {
+            let pause = pauses.next_pause();
             let now = self.api().get_operation(&operation.to_string()).await?;
             if now.state == OperationState::Finished || Instant::now() + pause > deadline {
                 return Ok(now);
             }
             tokio::time::sleep(pause).await;
-            pause = (pause * 2).min(ASK_AGAIN_MAX);
         }
     }
 }

@@ -4,6 +4,7 @@ use std::ops::Range;
 use std::time::Duration;
 
 use tessera_api_types::ErrorCode;
+use tessera_outage::Pauses;
 use tokio::time::Instant;
 
 use super::error::Error;
@@ -87,8 +88,8 @@ impl RetryPolicy {
         error: &Error,
         random: u32,
     ) -> Option<Duration> {
-        let doubled = 2_u32.saturating_pow(attempt.saturating_sub(1));
-        let ceiling = self.pause_first.saturating_mul(doubled).min(self.pause_max);
+        let ceiling =
+            Pauses::new(self.pause_first, self.pause_max).after(attempt.saturating_sub(1));
         may_help(error, repeat).then(|| asked_for(error).unwrap_or_else(|| part(ceiling, random)))
     }
 }

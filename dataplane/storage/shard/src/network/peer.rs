@@ -21,6 +21,7 @@ use openraft::raft::{
 use openraft::{OptionalSend, RPCTypes, RaftNetworkFactory, RaftNetworkV2, impls::EmptyNode};
 use parking_lot::Mutex;
 use serde::de::DeserializeOwned;
+use tessera_outage::Pauses;
 use tessera_tenancy::NodeId;
 use tokio::time::{Instant, sleep_until};
 
@@ -197,11 +198,10 @@ impl RaftNetworkV2<Types> for Peer {
     /// has returned.
     fn backoff(&self) -> Option<Backoff> {
         let (timing, failed_at) = (self.group.node_link.timing, Arc::clone(&self.failed_at));
-        let doubled = move |pause: &Duration| Some((*pause * 2).min(timing.election_min));
-        let pauses = std::iter::successors(Some(timing.heartbeat / 2), doubled);
-        Some(Backoff::new(pauses.map(move |pause| {
+        let mut pauses = Pauses::new(timing.heartbeat / 2, timing.election_min);
+        Some(Backoff::new(std::iter::repeat_with(move || {
             let passed = failed_at.lock().map_or(Duration::ZERO, |at| at.elapsed());
-            pause.saturating_sub(passed)
+            pauses.next_pause().saturating_sub(passed)
         })))
     }
 
