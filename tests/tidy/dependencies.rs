@@ -7,8 +7,9 @@ use cargo_metadata::{DependencyKind, Package};
 use crate::repository::{assert_none, files, folder_of, packages, read};
 
 /// The crates, without the prefix `tessera-`, from row 0 upward. A crate may use only lower rows, except in its tests.
-const ROWS: [&[&str]; 10] = [
-    &["tenancy", "pem", "ports", "outage", "no-schema", "console"],
+const ROWS: [&[&str]; 11] = [
+    &["tenancy", "ports", "outage", "no-schema", "console"],
+    &["pem"],
     &[
         "api-types",
         "egress",
@@ -71,7 +72,7 @@ const FOLDERS: [(&str, &[&str]); 12] = [
 ];
 
 /// Third-party crates that shape the product, and the only crates that may use each of them.
-const HOMES: [(&str, &[&str]); 13] = [
+const HOMES: [(&str, &[&str]); 14] = [
     ("openraft", &["shard"]),
     ("redb", &["shard"]),
     ("sqlx", &["store"]),
@@ -81,6 +82,7 @@ const HOMES: [(&str, &[&str]); 13] = [
         "axum",
         &["api", "console", "http-server", "integrations", "node"],
     ),
+    ("encoding_rs", &["tenancy"]),
     ("governor", &["limits"]),
     ("prometheus", &["api", "integrations", "node"]),
     (

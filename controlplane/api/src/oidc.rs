@@ -27,7 +27,7 @@ use tessera_egress::{
 use tessera_login_methods::token::id_token::{self, Expected, IdTokenError};
 use tessera_store::ProviderSettings;
 use tessera_tenancy::ObjectName;
-use tessera_tenancy::encoding::to_utf8;
+use tessera_tenancy::encoding::{to_text_lossy, to_utf8};
 use tokio::sync::{OwnedSemaphorePermit, Semaphore};
 use url::Url;
 use url::form_urlencoded::{Serializer, byte_serialize};
@@ -211,8 +211,7 @@ impl Discovered<'_> {
             .redeem(code, &pending.code_verifier, redirect_uri)
             .await?;
         let keys = get(self.https, &self.metadata.jwks_uri).await?;
-        let keys = to_utf8(successful("the key set", &keys)?);
-        let keys = String::from_utf8_lossy(&keys);
+        let keys = to_text_lossy(successful("the key set", &keys)?);
         let claims = unverified_claims(&tokens.id_token).unwrap_or_default();
         let issuer = entra::expected_issuer(&self.metadata.issuer, &claims);
         let expected = Expected {

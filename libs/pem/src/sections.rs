@@ -3,12 +3,11 @@
 //! Only the markers `-----BEGIN …-----` and `-----END …-----` give it structure; line ends and indentation do not. So
 //! files may be joined without a line end, begin with a byte-order mark, or be on one line.
 
-use std::borrow::Cow;
-
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
 use rustls::pki_types::pem::PemObject;
 use rustls::pki_types::{CertificateDer, CertificateRevocationListDer, PrivateKeyDer};
+use tessera_tenancy::encoding::to_text_lossy;
 use x509_parser::prelude::{CertificateRevocationList, FromDer as _, X509Certificate};
 
 use crate::error::PemError;
@@ -52,7 +51,7 @@ pub fn private_key(file: &[u8]) -> Result<PrivateKeyDer<'static>, PemError> {
         let kind = label.strip_suffix("PRIVATE KEY");
         matches!(kind, Some("" | "RSA " | "EC " | "ENCRYPTED "))
     };
-    let text = text_of(file);
+    let text = to_text_lossy(file);
     let first = sections(&text).find(|section| is_key(section.label));
     first.ok_or_else(|| missing(file, WANTED))?.decode()
 }
@@ -117,7 +116,7 @@ fn decode_all<T: PemObject>(
     wanted: &'static str,
     is_wanted: impl Fn(&str) -> bool,
 ) -> Result<Vec<T>, PemError> {
-    let text = text_of(file);
+    let text = to_text_lossy(file);
     let found = sections(&text).filter(|section| is_wanted(section.label));
     let found = found.map(|section| section.decode());
     let found: Vec<T> = found.collect::<Result<_, _>>()?;
@@ -132,7 +131,7 @@ fn missing(file: &[u8], wanted: &'static str) -> PemError {
     if is_pkcs12(file) {
         return PemError::Pkcs12;
     }
-    let text = text_of(file);
+    let text = to_text_lossy(file);
     let label = sections(&text).next().map(|first| first.label.to_owned());
     label.map_or(PemError::NotPem { wanted }, |label| PemError::OtherKind {
         wanted,
@@ -146,19 +145,6 @@ const fn is_pkcs12(file: &[u8]) -> bool {
         file,
         [0x30, 0x82, _, _, 2, 1, 3, ..] | [0x30, 0x80, 2, 1, 3, ..]
     )
-}
-
-/// PowerShell writes UTF-16 when output is redirected to a file.
-fn text_of(file: &[u8]) -> Cow<'_, str> {
-    let utf16 = |bytes: &[u8], unit: fn([u8; 2]) -> u16| {
-        let units: Vec<u16> = bytes.as_chunks().0.iter().copied().map(unit).collect();
-        Cow::Owned(String::from_utf16_lossy(&units))
-    };
-    match file {
-        [0xFF, 0xFE, rest @ ..] => utf16(rest, u16::from_le_bytes),
-        [0xFE, 0xFF, rest @ ..] => utf16(rest, u16::from_be_bytes),
-        _ => String::from_utf8_lossy(file),
-    }
 }
 
 /// The sections of a text. One whose first line is commented out with `#` is skipped: somebody has removed it.

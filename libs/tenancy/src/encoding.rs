@@ -2,25 +2,25 @@
 
 use std::borrow::Cow;
 
-/// Removes a byte-order mark, and converts the text to UTF-8 if the mark says UTF-16. All other bytes are returned
-/// unchanged, also broken UTF-16, so the caller must still check that the result is UTF-8.
+/// Removes a byte-order mark, and converts the text to UTF-8 if the mark says UTF-16. Broken text is returned unchanged, so
+/// the caller must still check that the result is UTF-8.
 pub fn to_utf8(bytes: &[u8]) -> Cow<'_, [u8]> {
-    let converted = match bytes {
-        [0xef, 0xbb, 0xbf, rest @ ..] => return rest.into(),
-        [0xff, 0xfe, rest @ ..] => from_utf16(rest, u16::from_le_bytes),
-        [0xfe, 0xff, rest @ ..] => from_utf16(rest, u16::from_be_bytes),
-        _ => None,
-    };
-    converted.map_or(Cow::Borrowed(bytes), |text| text.into_bytes().into())
+    match decode(bytes) {
+        (Cow::Borrowed(text), false) => text.as_bytes().into(),
+        (Cow::Owned(text), false) => text.into_bytes().into(),
+        (_, true) => bytes.into(),
+    }
 }
 
-fn from_utf16(bytes: &[u8], unit: fn([u8; 2]) -> u16) -> Option<String> {
-    let (pairs, []) = bytes.as_chunks() else {
-        return None;
-    };
-    char::decode_utf16(pairs.iter().copied().map(unit))
-        .map(Result::ok)
-        .collect()
+/// The same for a reader that can use the good parts of a broken text. The others become U+FFFD.
+pub fn to_text_lossy(bytes: &[u8]) -> Cow<'_, str> {
+    decode(bytes).0
+}
+
+/// The text, and whether it is broken. It is UTF-8 unless its mark says otherwise: no encoding is guessed.
+fn decode(bytes: &[u8]) -> (Cow<'_, str>, bool) {
+    let (text, _, is_broken) = encoding_rs::UTF_8.decode(bytes);
+    (text, is_broken)
 }
 
 #[cfg(test)]
@@ -36,6 +36,7 @@ mod tests {
             b"\xfe\xff\0\xe4",
         ] {
             assert_eq!(to_utf8(saved), "ä".as_bytes());
+            assert_eq!(to_text_lossy(saved), "ä");
         }
     }
 
@@ -43,6 +44,7 @@ mod tests {
     fn broken_text_is_not_repaired() {
         for broken in [&b"\xe4"[..], b"\xff\xfea", b"\xff\xfe\0\xd8"] {
             assert_eq!(to_utf8(broken), broken);
+            assert_eq!(to_text_lossy(broken), "\u{fffd}");
         }
     }
 }

@@ -20,7 +20,7 @@
 //! - [`message`]: messages that are published over HTTP.
 //! - [`stored`]: its requests about retained messages, queues and the receivers of a topic. [`queues`]: how nodes name queues.
 //! - [`metering`]: what tenants have used.
-//! - [`encoding`]: text with a byte-order mark, for all that read JSON from outside.
+//! - [`encoding`]: text with a byte-order mark, for all that read text from outside.
 //! - [`EventCursor`]: a position in a tenant's event log.
 //! - [`CheckIn`]: how a node asks whether it belongs to the installation.
 //!

@@ -2,6 +2,7 @@
 
 use rustls_pki_types::{CertificateDer, TrustAnchor};
 use tessera_pem::PublicKey;
+use tessera_tenancy::encoding::to_utf8;
 use tessera_tenancy::object::CertificateField;
 use tessera_tenancy::{CertificateFingerprint, DeviceUsername};
 use x509_parser::certificate::X509Certificate;
@@ -108,9 +109,9 @@ impl Authority {
     /// The text to store for it: the one that was `given`, if nodes of all versions read this authority from it.
     pub fn text_to_store(&self, given: String) -> String {
         let own = std::slice::from_ref(&self.der);
-        let without_mark = given.trim_start_matches('\u{feff}');
+        let without_mark = to_utf8(given.as_bytes());
         let is_first = Self::read(&given).is_ok_and(|first| first.der == self.der);
-        if is_first && tessera_pem::is_strict(without_mark.as_bytes(), own) {
+        if is_first && tessera_pem::is_strict(&without_mark, own) {
             return given;
         }
         tessera_pem::encode_certificates(own)

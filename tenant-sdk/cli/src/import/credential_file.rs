@@ -56,7 +56,7 @@ pub(super) struct Refusal {
 
 /// Entries without a policy get the shared policy `default_policy`.
 pub(super) fn read(bytes: &[u8], default_policy: Option<&str>) -> anyhow::Result<CredentialFile> {
-    let (text, guess) = text::decode_sheet(bytes);
+    let text = text::decode(bytes);
     let mut start = text.chars().filter(|character| !character.is_whitespace());
     let mut file = match (start.next(), start.next()) {
         // JSON with a comment above it must get the error of JSON, not that of CSV.
@@ -66,7 +66,6 @@ pub(super) fn read(bytes: &[u8], default_policy: Option<&str>) -> anyhow::Result
         (Some('['), Some('{' | ']')) => from_json(serde_json::from_str(undamaged(&text)?)?),
         _ => from_rows(&records::read_csv(&text, &HEADER)?)?,
     };
-    file.remarks.extend(guess);
     for Entry { credential, .. } in &mut file.entries {
         if credential.policy.is_none() && credential.policy_name.is_none() {
             credential.policy_name = default_policy.map(str::to_owned);

@@ -70,7 +70,7 @@ pub(super) fn read(bytes: &[u8], options: &Options) -> anyhow::Result<Found> {
         !bytes.starts_with(&GZIP_MAGIC),
         "it is compressed. A backup of EMQX 5 or 6 cannot be read: moving.md has a command that writes their users as JSON"
     );
-    let (text, guess) = text::decode_sheet(bytes);
+    let text = text::decode(bytes);
     let rights = options
         .policy
         .clone()
@@ -78,33 +78,20 @@ pub(super) fn read(bytes: &[u8], options: &Options) -> anyhow::Result<Found> {
     let mut found = match text.trim_start().chars().next() {
         Some('{') => export::read(&text, &rights)?,
         first => {
-            let mut records = if first == Some('[') {
+            let records = if first == Some('[') {
                 records::read_json(&text)?
             } else {
                 records::read_csv(&text, &HEADER)?
             };
-            if guess.is_some() {
-                refuse_guessed_salts(&mut records);
-            }
             read_records(records, options, &rights)?
         }
     };
-    found.remarks.extend(guess);
     found.devices = without_repetitions(found.devices, &mut found.remarks);
     if let (Some(name), Some(password)) = (&options.test_user, &options.test_password) {
         test_login(&found.devices, name, password)?;
         found.has_untested_hashes = false;
     }
     Ok(found)
-}
-
-/// A salt may be raw bytes, which a guessed encoding would change.
-fn refuse_guessed_salts(records: &mut [Record]) {
-    for record in records {
-        if record.get("salt").is_some_and(|salt| !salt.is_ascii()) {
-            record.fault = Some("cannot log in: `salt` is not in UTF-8: save the file as UTF-8");
-        }
-    }
 }
 
 fn read_records(

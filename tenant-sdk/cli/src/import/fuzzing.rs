@@ -42,24 +42,16 @@ pub(crate) fn check(input: &[u8]) -> bool {
         check_devices(&found.devices);
     }
     let found = read(kind, file);
-    let (text, guess) = match kind % 4 {
-        0 | 1 => (text::decode(file), None),
-        _ => text::decode_sheet(file),
-    };
+    let text = text::decode(file);
     let windows = format!("\u{feff}{}", text.replace('\n', "\r\n"));
     let windows: Vec<u8> = windows.encode_utf16().flat_map(u16::to_le_bytes).collect();
     let Some(found) = found else { return false };
     let again = read(kind, &windows).unwrap();
-    if let Some(guess) = guess {
-        // Salts are refused if their bytes are guessed.
-        assert!(found.remarks.contains(&guess) && found.devices.len() <= again.devices.len());
-    } else {
-        assert_eq!(again.devices, found.devices, "the encoding matters");
-        assert_eq!(
-            (&again.remarks, &again.acl_remarks),
-            (&found.remarks, &found.acl_remarks)
-        );
-    }
+    assert_eq!(again.devices, found.devices, "the encoding matters");
+    assert_eq!(
+        (&again.remarks, &again.acl_remarks),
+        (&found.remarks, &found.acl_remarks)
+    );
     check_devices(&found.devices);
     match kind % 4 {
         0 => check_all_lines_are_named(&text, &found),

@@ -2,33 +2,12 @@
 
 use std::borrow::Cow;
 
-use encoding_rs::{Encoding, UTF_8, WINDOWS_1252};
-
-use super::found::{Location, Remark};
+use tessera_tenancy::encoding::to_text_lossy;
 
 /// The text of a file: UTF-8, or UTF-16 with its byte order mark, with one kind of line end. What is neither becomes
 /// U+FFFD, which the readers refuse in user names, passwords and topics.
 pub(super) fn decode(bytes: &[u8]) -> Cow<'_, str> {
-    decode_as(UTF_8, bytes)
-}
-
-/// The same for a file that a spreadsheet may have saved in Windows-1252. That is a guess, so it comes with a remark.
-pub(super) fn decode_sheet(bytes: &[u8]) -> (Cow<'_, str>, Option<Remark>) {
-    // A file that has some UTF-8 is damaged or was joined. The guess would spoil its good lines.
-    let has_no_utf8 = bytes.utf8_chunks().all(|chunk| chunk.valid().is_ascii());
-    if bytes.is_ascii() || Encoding::for_bom(bytes).is_some() || !has_no_utf8 {
-        return (decode(bytes), None);
-    }
-    let text = "the file is not in UTF-8, and is read as Windows-1252. If it has another encoding, save it as UTF-8";
-    (
-        decode_as(WINDOWS_1252, bytes),
-        Some(Remark::note(Location::WholeFile, text)),
-    )
-}
-
-/// A byte order mark overrides `encoding`.
-fn decode_as<'a>(encoding: &'static Encoding, bytes: &'a [u8]) -> Cow<'a, str> {
-    let (text, _, _) = encoding.decode(bytes);
+    let text = to_text_lossy(bytes);
     if !text.contains('\r') {
         return text;
     }

@@ -4,15 +4,10 @@ use super::*;
 
 const HASH: &str = "$2b$10$N9qo8uLOickgx2ZMRZoMyeIjZAgcfl7p92ldGxad68LJZdL17lhWy";
 
-fn encodings(text: &str) -> [Vec<u8>; 4] {
+fn encodings(text: &str) -> [Vec<u8>; 3] {
     let marked = format!("\u{feff}{text}");
     let utf16 = marked.encode_utf16().flat_map(u16::to_le_bytes).collect();
-    [
-        text.into(),
-        marked.into(),
-        utf16,
-        encoding_rs::WINDOWS_1252.encode(text).0.into(),
-    ]
+    [text.into(), marked.into(), utf16]
 }
 
 fn password_of(entry: &Entry) -> &str {
@@ -101,19 +96,31 @@ fn a_wrong_row_is_refused_with_its_line_and_without_its_password() {
 }
 
 #[test]
-fn guesses_and_what_is_not_read_are_told() {
-    let file = read(b"username,password,disabled\na,\xe4,yes", None).unwrap();
+fn short_passwords_and_what_is_not_read_are_told() {
+    let file = read(b"username,password,disabled\na,b,yes", None).unwrap();
     assert_eq!(
         (password_of(&file.entries[0]), file.remarks.len()),
-        ("ä", 3)
+        ("b", 2)
     );
-    for (remark, says) in file
-        .remarks
-        .iter()
-        .zip(["disabled", "short", "Windows-1252"])
-    {
+    for (remark, says) in file.remarks.iter().zip(["disabled", "short"]) {
         assert!(remark.text.contains(says), "{remark:?}");
     }
+}
+
+#[test]
+fn of_a_sheet_in_windows_1252_only_the_rows_in_ascii_are_read() {
+    let sheet = b"username;password\r\npump;a\r\nK\xfcche;b\r\nfan;5\x80\r\n";
+    let file = read(sheet, None).unwrap();
+    assert_eq!((file.entries.len(), file.refusals.len()), (1, 2));
+    for refusal in &file.refusals {
+        assert!(
+            refusal.why.contains("save the file as UTF-8"),
+            "{refusal:?}"
+        );
+    }
+    let json = b"[{\"username\": \"K\xfcche\"}]";
+    let error = read(json, None).unwrap_err().to_string();
+    assert!(error.contains("save the file as UTF-8"), "{error}");
 }
 
 #[test]

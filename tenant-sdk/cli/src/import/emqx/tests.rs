@@ -232,17 +232,18 @@ fn a_salt_that_is_no_text_is_given_in_base64() {
 }
 
 #[test]
-fn windows_1252_is_guessed_for_names_and_passwords_but_not_for_salts() {
+fn names_and_salts_in_windows_1252_are_refused_with_the_cause() {
     let file = [
         b"user_id;password;salt;password_hash\nK\xfcche;5\x80\nb;;\xfc;",
         SUFFIX.as_bytes(),
     ]
     .concat();
     let found = super::read(&file, &Line::parse_from(["x"]).options).unwrap();
-    assert_eq!(
-        (found.devices.len(), found.devices[0].username.as_str()),
-        (1, "Küche")
-    );
-    assert!(matches(&found.devices[0], "5€"));
-    assert!(found.remarks[0].is_loss && found.remarks[1].text.contains("Windows-1252"));
+    assert_eq!((found.devices.len(), found.remarks.len()), (0, 2));
+    for remark in &found.remarks {
+        assert!(
+            remark.is_loss && remark.text.contains("save the file as UTF-8"),
+            "{remark:?}"
+        );
+    }
 }
