@@ -2,11 +2,18 @@
 
 use std::io::{self, IsTerminal};
 
+use textwrap::core::Fragment;
+use textwrap::wrap_algorithms::wrap_first_fit;
+use unicode_width::UnicodeWidthStr as _;
+
 /// The width of help, and of a terminal that does not tell its own.
 pub(crate) const COLUMNS_DEFAULT: usize = 80;
 
 /// No layout helps in a narrower terminal.
 const COLUMNS_MIN: usize = 40;
+
+/// A list without spaces may be broken after these.
+const LIST_SEPARATORS: [char; 2] = [',', '|'];
 
 /// The width of standard output. `None`: it is a pipe or a file, whose text scripts rely on.
 pub(crate) fn output_columns() -> Option<usize> {
@@ -30,59 +37,67 @@ fn columns_of(stream: &impl IsTerminal) -> Option<usize> {
 
 /// The columns that a text takes.
 pub(crate) fn width(text: &str) -> usize {
-    text.chars().map(width_of_character).sum()
-}
-
-/// Accents take no column. East Asian scripts and emoji take two.
-const fn width_of_character(character: char) -> usize {
-    match character as u32 {
-        0x0300..=0x036f => 0,
-        0x1100..=0x115f
-        | 0x2e80..=0xa4cf
-        | 0xac00..=0xd7a3
-        | 0xf900..=0xfaff
-        | 0xff01..=0xff60
-        | 0x1f300..=0x1faff
-        | 0x20000..=0x3fffd => 2,
-        _ => 1,
-    }
+    text.width()
 }
 
 /// The fewest columns into which [`wrap`] gets a text.
 pub(crate) fn width_min(text: &str) -> usize {
     let words = text
         .split(' ')
-        .flat_map(|word| word.split_inclusive([',', '|']));
+        .flat_map(|word| word.split_inclusive(LIST_SEPARATORS));
     words.map(width).max().unwrap_or(0)
 }
 
-/// Breaks a text into at least one line. A word is never cut, because people copy secrets, links and names.
-pub(crate) fn wrap(text: &str, columns: usize) -> Vec<&str> {
-    let (mut lines, mut rest) = (Vec::new(), text);
-    while let Some(at) = line_end(rest, columns) {
-        lines.push(rest[..at].trim_end());
-        rest = rest[at..].trim_start();
+/// Breaks a text into at least one line. A word is never cut, because people copy secrets, links and names. A command in
+/// backticks stays on one line if it can.
+pub(crate) fn wrap(text: &str, columns: usize) -> Vec<String> {
+    if width(text) <= columns || text.trim().is_empty() {
+        return vec![text.to_owned()];
     }
-    lines.push(rest);
-    lines
+    let mut is_in_command = false;
+    let phrases = text.split_inclusive(|character| {
+        is_in_command ^= character == '`';
+        character == ' ' && !is_in_command
+    });
+    let pieces: Vec<Piece<'_>> = phrases
+        .flat_map(|phrase| split_if_wider(phrase, columns, &[' ']))
+        .flat_map(|word| split_if_wider(word, columns, &LIST_SEPARATORS))
+        .map(Piece)
+        .collect();
+    wrap_first_fit(&pieces, &[columns as f64])
+        .into_iter()
+        .map(|line| line.iter().map(|piece| piece.0).collect::<String>())
+        .map(|line| line.trim().to_owned())
+        .filter(|line| !line.is_empty())
+        .collect()
 }
 
-/// `None`: the text fits, or cannot be broken. A command in backticks stays on one line if it can.
-fn line_end(text: &str, columns: usize) -> Option<usize> {
-    let mut taken = 0;
-    let (end, _) = text.char_indices().find(|(_, character)| {
-        taken += width_of_character(*character);
-        taken > columns
-    })?;
-    let spaces = || text.match_indices(' ').map(|(at, _)| at);
-    let fitting = || spaces().take_while(|at| *at <= end);
-    let outside_commands =
-        fitting().filter(|at| text[..*at].matches('`').count().is_multiple_of(2));
-    outside_commands
-        .max()
-        .or_else(|| fitting().max())
-        .or_else(|| Some(text[..end].rfind([',', '|'])? + 1))
-        .or_else(|| spaces().next())
+fn split_if_wider<'a>(
+    text: &'a str,
+    columns: usize,
+    after: &'a [char],
+) -> impl Iterator<Item = &'a str> {
+    let is_wider = width(text.trim_end()) > columns;
+    text.split_inclusive(if is_wider { after } else { &[] })
+}
+
+/// What stays on one line, with the space after it. The library's own words are measured character by character, which is
+/// wrong for joined emoji.
+#[derive(Debug)]
+struct Piece<'a>(&'a str);
+
+impl Fragment for Piece<'_> {
+    fn width(&self) -> f64 {
+        width(self.0.trim_end()) as f64
+    }
+
+    fn whitespace_width(&self) -> f64 {
+        width(self.0) as f64 - self.width()
+    }
+
+    fn penalty_width(&self) -> f64 {
+        0.0
+    }
 }
 
 /// Wraps the lines that are too wide. What continues a line is indented, so foreign text cannot begin one.
@@ -125,6 +140,26 @@ mod tests {
         assert_eq!(wrap("a=1,b=2", 5), ["a=1,", "b=2"]);
         assert_eq!(wrap("a tsd_secret b", 5), ["a", "tsd_secret", "b"]);
         assert_eq!(wrap("水水 水", 5), ["水水", "水"]);
+        assert_eq!(wrap("`aa bb cc`", 6), ["`aa bb", "cc`"]);
+        assert_eq!(wrap("aaaaa  bbbbb", 5), ["aaaaa", "bbbbb"]);
+        assert_eq!(wrap("✅✅ ✅", 5), ["✅✅", "✅"]);
+    }
+
+    #[test]
+    fn a_text_is_as_wide_as_a_terminal_shows_it() {
+        for (text, columns) in [
+            ("a水", 3),
+            ("✅", 2),
+            ("e\u{301}", 1),
+            // Thai and Arabic letters with a mark.
+            ("\u{e01}\u{e34}", 1),
+            ("\u{628}\u{64e}", 1),
+            // An emoji with a variation selector, and two that are joined.
+            ("\u{2764}\u{fe0f}", 2),
+            ("\u{1f469}\u{200d}\u{1f527}", 2),
+        ] {
+            assert_eq!(width(text), columns, "{text:?}");
+        }
     }
 
     #[test]

@@ -172,14 +172,14 @@ impl Table {
             let (beside, below): (Vec<&Column>, Vec<&Column>) = columns
                 .iter()
                 .partition(|column| column.holds(&row.cells[column.at]));
-            let cells: Vec<Vec<&str>> = beside
+            let cells: Vec<Vec<String>> = beside
                 .iter()
                 .map(|column| wrap(&row.cells[column.at], column.width))
                 .collect();
             for line in 0..cells.iter().map(Vec::len).max().unwrap_or(0) {
                 let parts = cells
                     .iter()
-                    .map(|lines| lines.get(line).copied().unwrap_or_default());
+                    .map(|lines| lines.get(line).map_or("", String::as_str));
                 text += &self.line(columns, parts, width);
             }
             for column in below {

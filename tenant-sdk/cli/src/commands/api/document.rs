@@ -139,7 +139,7 @@ fn text(value: &Value) -> &str {
 /// A sentence with the known names that are most like a wrong one, after a space. Empty if none is like it.
 pub(super) fn proposal<'a>(wrong: &str, known: impl Iterator<Item = &'a str>) -> String {
     let mut alike: Vec<(usize, &str)> = known
-        .map(|name| (edit_distance(wrong, name), name))
+        .map(|name| (strsim::levenshtein(wrong, name), name))
         .filter(|(distance, name)| *distance <= wrong.len().div_ceil(3) || name.contains(wrong))
         .collect();
     alike.sort_unstable();
@@ -149,20 +149,4 @@ pub(super) fn proposal<'a>(wrong: &str, known: impl Iterator<Item = &'a str>) ->
         return String::new();
     }
     format!(" Did you mean {}?", names.join(" or "))
-}
-
-/// How many bytes must be inserted, removed or replaced to turn one text into the other.
-fn edit_distance(from: &str, to: &str) -> usize {
-    // `row[n]` is the distance from the bytes of `from` so far to the first n bytes of `to`.
-    let mut row: Vec<usize> = (0..=to.len()).collect();
-    for old in from.bytes() {
-        let mut diagonal = row[0];
-        row[0] += 1;
-        for (n, new) in to.bytes().enumerate() {
-            let replaced = diagonal + usize::from(old != new);
-            diagonal = row[n + 1];
-            row[n + 1] = replaced.min(diagonal + 1).min(row[n] + 1);
-        }
-    }
-    row[to.len()]
 }

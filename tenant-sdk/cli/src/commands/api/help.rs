@@ -10,7 +10,7 @@ use serde_json::Value;
 use super::document::{Location, Operation};
 use super::request::{BODY_PREFIX, IF_MATCH, IF_NONE_MATCH, WAIT};
 use super::schema::{Kind, Schema};
-use crate::terminal::COLUMNS_DEFAULT;
+use crate::terminal::{COLUMNS_DEFAULT, wrap};
 
 /// How deep members of members are listed. It also ends a schema that contains itself.
 const DEPTH_MAX: usize = 4;
@@ -336,16 +336,10 @@ fn first_sentence(operation: Operation) -> String {
 
 /// The words of a text in indented lines of the help's width.
 fn wrapped(text: &str, indent: &str) -> String {
-    let mut lines: Vec<String> = Vec::new();
-    for word in text.split_whitespace() {
-        match lines.last_mut() {
-            Some(line) if line.len() + 1 + word.len() <= COLUMNS_DEFAULT => {
-                *line += &format!(" {word}");
-            }
-            Some(_) | None => lines.push(format!("{indent}{word}")),
-        }
-    }
-    lines.into_iter().map(|line| line + "\n").collect()
+    let words: Vec<&str> = text.split_whitespace().collect();
+    let lines = wrap(&words.join(" "), COLUMNS_DEFAULT - indent.len());
+    let lines = lines.iter().filter(|line| !line.is_empty());
+    lines.map(|line| format!("{indent}{line}\n")).collect()
 }
 
 #[cfg(test)]
