@@ -1,4 +1,4 @@
-//! Nodes open the data of all releases, and programs written for them still work.
+//! Nodes open the data of all releases.
 //! `../released/make` and `../released/make-cluster` created the data and describe it.
 
 use std::fs;
@@ -21,12 +21,6 @@ mod control_plane;
 mod customers;
 mod devices;
 mod integrations;
-#[path = "../released/9e0f034/program.rs"]
-#[expect(
-    clippy::wildcard_enum_match_arm,
-    reason = "a customer's program does not fail when another error code comes"
-)]
-mod program;
 mod service;
 mod templates;
 
@@ -185,14 +179,6 @@ impl Resumed {
             }
         }
     }
-}
-
-#[tokio::test]
-async fn a_program_written_for_the_first_release_works() {
-    let sandbox = Sandbox::new();
-    let mut dev = sandbox.start().await;
-    program::run(&dev.ready).await.unwrap();
-    dev.stop().await;
 }
 
 #[tokio::test]

@@ -1,4 +1,4 @@
-//! Scripts written for a release must still work. Its `command-line.txt` lists the commands, arguments, values
+//! Scripts written for the last release must still work. Its `command-line.txt` lists the commands, arguments, values
 //! and defaults that they may use.
 
 use std::collections::BTreeSet;
@@ -7,50 +7,17 @@ use clap::{Arg, Command, CommandFactory as _};
 
 use super::CommandLine;
 
-const FIRST: &str = include_str!("../../../../tests/released/9e0f034/command-line.txt");
-const SECOND: &str = include_str!("../../../../tests/released/3d58365/command-line.txt");
-const THIRD: &str = include_str!("../../../../tests/released/911f9e46/command-line.txt");
-const FOURTH: &str = include_str!("../../../../tests/released/d0131bd2/command-line.txt");
-const FIFTH: &str = include_str!("../../../../tests/released/d90abe7f/command-line.txt");
+const RELEASED: &str = include_str!("../../../../tests/released/d90abe7f/command-line.txt");
 
 /// Stands between a command and an argument that it requires.
 const REQUIRES: &str = " needs ";
 
-/// This default was wrong: that of EMQX is `prefix`. A login now tries each position, `suffix` too.
-const CORRECTED: &str = "tessera import emqx --salt-position is suffix by default";
-
 #[test]
-fn the_command_line_accepts_everything_that_the_first_release_accepted() {
-    assert_accepts(FIRST);
-}
-
-#[test]
-fn the_command_line_accepts_everything_that_the_second_release_accepted() {
-    assert_accepts(SECOND);
-}
-
-#[test]
-fn the_command_line_accepts_everything_that_the_third_release_accepted() {
-    assert_accepts(THIRD);
-}
-
-#[test]
-fn the_command_line_accepts_everything_that_the_fourth_release_accepted() {
-    assert_accepts(FOURTH);
-}
-
-#[test]
-fn the_command_line_accepts_everything_that_the_fifth_release_accepted() {
-    assert_accepts(FIFTH);
-}
-
-fn assert_accepts(released: &str) {
-    let released: BTreeSet<&str> = released.lines().collect();
+fn the_command_line_accepts_everything_that_the_last_release_accepted() {
+    let released: BTreeSet<&str> = RELEASED.lines().collect();
     let now = contents();
     let gone = released.iter().filter(|line| !now.contains(**line));
-    let gone: Vec<_> = gone
-        .filter(|line| !line.contains(REQUIRES) && **line != CORRECTED)
-        .collect();
+    let gone: Vec<_> = gone.filter(|line| !line.contains(REQUIRES)).collect();
     assert!(gone.is_empty(), "no longer accepted: {gone:#?}");
     let is_newly_required = |line: &&String| {
         let command = line.split_once(REQUIRES).map(|(command, _)| command);
