@@ -61,7 +61,7 @@ volumeClaimTemplates:
 
 {{/* For the containers of permanent and ephemeral nodes. */}}
 {{- define "tessera.nodePortsAndMounts" -}}
-{{- $integrate := include "tessera.integrateValues" . | fromYaml -}}
+{{- $integrate := .Values.integrate -}}
 ports:
   - { name: http, containerPort: 7881 }
   - { name: cluster, containerPort: 7882 }
@@ -89,7 +89,7 @@ volumeMounts:
 
 {{/* For their pods, without the volumes for data and for joining. */}}
 {{- define "tessera.nodeVolumes" -}}
-{{- $integrate := include "tessera.integrateValues" . | fromYaml -}}
+{{- $integrate := .Values.integrate -}}
 - { name: config, configMap: { name: {{ .Release.Name }}-node } }
 - { name: keys, secret: { secretName: {{ quote .Values.secrets.keys }} } }
 {{- if $integrate.enabled }}
@@ -105,26 +105,9 @@ volumeMounts:
 {{- end }}
 {{- end }}
 
-{{/* The values of ephemeral nodes, as YAML. `helm upgrade --reuse-values` has only those of the former chart, so the defaults are repeated. */}}
-{{- define "tessera.ephemeralValues" -}}
-{{- $autoscaler := dict "enabled" true "replicasMax" 10 "load" "600m" }}
-{{- $defaults := dict "enabled" false "serveDevices" true "replicas" 2 "autoscaler" $autoscaler "nodeSelector" dict "tolerations" list }}
-{{- $values := mergeOverwrite $defaults (.Values.ephemeral | default dict) }}
-{{- /* As a default of values.yaml, these would be mixed with the operator's limits, which may be lower. */}}
-{{- $resources := $values.resources | default (dict "requests" (dict "cpu" "1" "memory" "1Gi")) }}
-{{- toYaml (set $values "resources" $resources) }}
-{{- end }}
-
-{{/* The same for integration workers. */}}
-{{- define "tessera.integrateValues" -}}
-{{- $defaults := dict "enabled" false "replicas" 2 "networkPolicy" (dict "enabled" true) "resources" dict "nodeSelector" dict "tolerations" list }}
-{{- $secrets := dict "keySecret" "tessera-integration-key" "tlsSecret" "tessera-internal-tls" }}
-{{- toYaml (mergeOverwrite $defaults $secrets (.Values.integrate | default dict)) }}
-{{- end }}
-
 {{/* The component to which the Services for devices lead. They leave the permanent nodes only for an ephemeral one that is ready. */}}
 {{- define "tessera.devicesComponent" -}}
-{{- $ephemeral := include "tessera.ephemeralValues" . | fromYaml }}
+{{- $ephemeral := .Values.ephemeral }}
 {{- $component := "node" }}
 {{- if .Values.maintenance }}
   {{- /* No pod has it. */}}
@@ -145,7 +128,7 @@ volumeMounts:
 
 {{/* Not empty if nodes reach the control planes at the chart's own port with TLS. */}}
 {{- define "tessera.nodesUseTls" -}}
-{{- $integrate := include "tessera.integrateValues" . | fromYaml }}
+{{- $integrate := .Values.integrate }}
 {{- $hasOwnPort := or $integrate.controlUrl (contains "--tls-listen" (join " " .Values.control.options)) }}
 {{- if kindIs "bool" .Values.internalTls }}
   {{- if and .Values.internalTls $hasOwnPort }}

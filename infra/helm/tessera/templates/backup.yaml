@@ -1,6 +1,4 @@
-{{- /* `helm upgrade --reuse-values` has only the values of the former chart, so the defaults are repeated. */}}
-{{- $defaults := dict "schedule" "30 2 * * *" "timeZone" "Etc/UTC" "keep" 7 "resources" dict "nodeSelector" dict "tolerations" list }}
-{{- $backup := mergeOverwrite $defaults (.Values.backup | default dict) }}
+{{- $backup := .Values.backup }}
 {{- if $backup.enabled }}
 {{- $labels := include "tessera.labels" (list . "backup") }}
 {{- if eq (empty $backup.volumeClaim) (empty $backup.s3Url) }}

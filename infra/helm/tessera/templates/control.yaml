@@ -1,6 +1,6 @@
 {{- $labels := include "tessera.labels" (list . "control") -}}
 {{- $platformKey := .Values.secrets.platformKey -}}
-{{- $integrate := include "tessera.integrateValues" . | fromYaml -}}
+{{- $integrate := .Values.integrate -}}
 {{- $hasWorkersPort := and $integrate.enabled (not $integrate.controlUrl) -}}
 {{- if and $hasWorkersPort (contains "--tls-listen" (join " " .Values.control.options)) }}
   {{- fail "control.options has --tls-listen: set integrate.controlUrl to its address" }}
@@ -14,8 +14,7 @@ metadata:
   namespace: {{ quote .Release.Namespace }}
   labels: {{- $labels | nindent 4 }}
 spec:
-  {{- /* `helm upgrade --reuse-values` has only the values of the former chart. */}}
-  replicas: {{ ternary .Values.control.replicas 1 (hasKey .Values.control "replicas") }}
+  replicas: {{ .Values.control.replicas }}
   {{- if $platformKey }}
   # A further pod could find no free connection to the database.
   strategy:
@@ -37,7 +36,7 @@ spec:
           preferredDuringSchedulingIgnoredDuringExecution:
             - weight: 100
               podAffinityTerm:
-                topologyKey: {{ .Values.control.topologyKey | default "kubernetes.io/hostname" | quote }}
+                topologyKey: {{ .Values.control.topologyKey | quote }}
                 labelSelector:
                   matchLabels: {{- $labels | nindent 20 }}
       containers:

@@ -1,4 +1,6 @@
-{{- $ephemeral := include "tessera.ephemeralValues" . | fromYaml }}
+{{- /* As a default of values.yaml, these would be mixed with the operator's limits, which may be lower. */}}
+{{- $resources := .Values.ephemeral.resources | default (dict "requests" (dict "cpu" "1" "memory" "1Gi")) }}
+{{- $ephemeral := set (deepCopy .Values.ephemeral) "resources" $resources }}
 {{- /* They would keep their devices, and the control plane would take a lost cluster for live. */}}
 {{- if and $ephemeral.enabled (not .Values.maintenance) }}
 {{- if .Values.node.initCluster }}

@@ -1,4 +1,4 @@
-{{- $values := include "tessera.integrateValues" . | fromYaml }}
+{{- $values := .Values.integrate }}
 {{- if and $values.enabled $values.networkPolicy.enabled }}
 {{- $labels := include "tessera.labels" (list . "integrate") }}
 # A worker checks the addresses of targets itself. This holds even if a target takes a worker over.

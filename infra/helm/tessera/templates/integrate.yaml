@@ -1,4 +1,4 @@
-{{- $values := include "tessera.integrateValues" . | fromYaml }}
+{{- $values := .Values.integrate }}
 {{- if $values.enabled }}
 {{- $labels := include "tessera.labels" (list . "integrate") }}
 apiVersion: apps/v1

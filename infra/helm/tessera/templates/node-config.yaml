@@ -38,7 +38,7 @@ data:
     {{- include "tessera.tomlPairs" . | nindent 4 }}
     {{- end }}
     {{- end }}
-    {{- if (include "tessera.integrateValues" . | fromYaml).enabled }}
+    {{- if .Values.integrate.enabled }}
 
     [[listener]]
     on = "mqtts://0.0.0.0:7884"

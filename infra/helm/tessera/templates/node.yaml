@@ -1,3 +1,7 @@
+{{- /* `helm upgrade --reuse-values` passes on the values of the chart that was first installed. */}}
+{{- if not .Values.integrate }}
+  {{- fail "these are the values of an old chart: upgrade with --reset-then-reuse-values" }}
+{{- end -}}
 {{- $labels := include "tessera.labels" (list . "node") -}}
 {{- $set := include "tessera.nodeSet" . | fromYaml -}}
 {{- /* Kubernetes accepts a StatefulSet whose name has over 52 characters, and then cannot create its pods. */}}
@@ -84,7 +88,6 @@ spec:
             - name: POD_NAME
               valueFrom:
                 fieldRef: { fieldPath: metadata.name }
-            {{- /* As variables, because the image of an earlier release would refuse such options. */}}
             - { name: TESSERA_JOIN_SECRET_FILE, value: /etc/tessera/join/secret }
             {{- if not $set.initCluster }}
             - name: TESSERA_FOUNDERS
