@@ -23,7 +23,7 @@ use std::path::PathBuf;
 
 use anyhow::{Context as _, anyhow, ensure};
 use serde::Serialize;
-use serde_json::Value;
+use tessera_api_types::{TenantDetails, TenantStatus};
 use tessera_sdk::rest::Client;
 use time::OffsetDateTime;
 
@@ -87,22 +87,21 @@ impl ExportArgs {
         let tenant = client.api().get_tenant(&self.tenant).await?.value;
         // The id, because a slug can pass to another tenant.
         let source = Source::new(client, tenant.id.to_string());
-        let before = source.get(&[], &[]).await?;
         messages::check_readable(&source).await?;
         let mut folder = Folder::create(&self.to)?;
-        configuration::write(&source, &before, &mut folder).await?;
+        configuration::write(&source, &mut folder).await?;
         let properties_omitted = messages::write(&source, &mut folder).await?;
         // The lists of a tenant that was deleted meanwhile may have ended early.
-        let after = source.get(&[], &[]).await?;
-        ensure!(after["id"] == before["id"], "it was spread meanwhile");
-        let is_suspended = |tenant: &Value| tenant["status"] == "suspended";
+        let after = source.tenant().await?;
+        ensure!(after.id == tenant.id, "it was spread meanwhile");
+        let is_suspended = |tenant: &TenantDetails| tenant.status == TenantStatus::Suspended;
         let summary = Summary {
             format: FORMAT,
             tenant: tenant.slug.to_string(),
             tenant_id: tenant.id.to_string(),
             started_at,
             finished_at: OffsetDateTime::now_utc(),
-            suspended: is_suspended(&before) && is_suspended(&after),
+            suspended: is_suspended(&tenant) && is_suspended(&after),
             records: folder.records().clone(),
             properties_omitted,
         };

@@ -25,12 +25,8 @@ const SECRET_URLS: [&str; 2] = ["/url", "/target/http/url"];
 const SESSIONS: &str = "sessions.jsonl";
 const SUBSCRIPTIONS: &str = "subscriptions.jsonl";
 
-pub(super) async fn write(
-    source: &Source<'_>,
-    tenant: &Value,
-    folder: &mut Folder,
-) -> anyhow::Result<()> {
-    folder.write_json("tenant.json", tenant)?;
+pub(super) async fn write(source: &Source, folder: &mut Folder) -> anyhow::Result<()> {
+    folder.write_json("tenant.json", &source.get(&[], &[]).await?)?;
     for (route, file) in [("quotas", "quotas.json"), ("caps", "caps.json")] {
         let read = source.get(&[route], &[]).await;
         folder.write_json(file, &read.with_context(|| format!("reading {route}"))?)?;
@@ -55,7 +51,7 @@ fn without_secrets(mut record: Value) -> Value {
     record
 }
 
-async fn write_sessions(source: &Source<'_>, folder: &mut Folder) -> anyhow::Result<()> {
+async fn write_sessions(source: &Source, folder: &mut Folder) -> anyhow::Result<()> {
     folder.begin(SESSIONS)?;
     folder.begin(SUBSCRIPTIONS)?;
     let mut clients = source.list(&["clients"], &[]);

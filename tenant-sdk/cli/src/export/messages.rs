@@ -21,20 +21,19 @@ const PAYLOAD_BYTES_MAX: usize = 32 << 20;
 const ATTEMPTS_MAX: usize = 10;
 
 struct Writer<'a> {
-    source: &'a Source<'a>,
+    source: &'a Source,
     folder: &'a mut Folder,
     properties_omitted: u64,
 }
 
-/// Fails before the long lists are read, if the key or the installation cannot give the messages.
-pub(super) async fn check_readable(source: &Source<'_>) -> anyhow::Result<()> {
-    let page = unless_gone(source.get(&["queues"], &[("limit", "1")]).await);
-    let too_old = "the installation cannot list queues yet: its operator must upgrade it";
-    page.context("listing queues")?.map(drop).context(too_old)
+/// Fails before the long lists are read, if the key cannot give the messages.
+pub(super) async fn check_readable(source: &Source) -> anyhow::Result<()> {
+    let page = source.get(&["queues"], &[("limit", "1")]).await;
+    page.map(drop).context("listing queues")
 }
 
 /// Returns how many messages lack their properties.
-pub(super) async fn write(source: &Source<'_>, folder: &mut Folder) -> anyhow::Result<u64> {
+pub(super) async fn write(source: &Source, folder: &mut Folder) -> anyhow::Result<u64> {
     for file in [RETAINED, QUEUED, BACKLOGS, DEAD_LETTERS] {
         folder.begin(file)?;
     }

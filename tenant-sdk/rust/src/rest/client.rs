@@ -26,6 +26,7 @@ pub struct Client {
     inner: Arc<Inner>,
 }
 
+#[derive(Clone)]
 struct Inner {
     http: reqwest::Client,
     address: String,
@@ -62,8 +63,32 @@ impl Client {
         &self.inner.address
     }
 
+    /// The same client with the default retries and this deadline. Only for the command line.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn with_patience(&self, deadline: Duration) -> Self {
+        let inner = Inner {
+            deadline,
+            retry: None,
+            ..Inner::clone(&self.inner)
+        };
+        Self {
+            inner: Arc::new(inner),
+        }
+    }
+
     pub(crate) async fn send(&self, request: Request) -> Result<Response, Error> {
-        let send = |left| self.send_once(&request, left);
+        self.send_and_read(request, Ok).await
+    }
+
+    /// An error of `read` is one of the attempt, so it may lead to another one.
+    pub(super) async fn send_and_read<T>(
+        &self,
+        request: Request,
+        read: impl Fn(Response) -> Result<T, Error>,
+    ) -> Result<T, Error> {
+        let (request, read) = (&request, &read);
+        let send = |left| async move { read(self.send_once(request, left).await?) };
         with_retries(
             self.inner.retry.unwrap_or_default(),
             self.inner.deadline,

@@ -7,7 +7,7 @@ use serde::Deserialize;
 use serde::de::DeserializeOwned;
 use tessera_api_types::headers;
 
-use super::client::{Client, Request};
+use super::client::{Client, Request, Response};
 use super::error::Error;
 use super::path::PathAndQuery;
 
@@ -21,6 +21,7 @@ pub struct Listing<T, O = ()> {
     fetched: VecDeque<T>,
     next: Next,
     nodes_missing: u32,
+    needs_all_nodes: bool,
     operation: PhantomData<O>,
 }
 
@@ -32,6 +33,21 @@ struct Fetched<T> {
     /// Only lists that nodes answer have it.
     #[serde(default)]
     nodes_missing: u32,
+}
+
+impl<T: DeserializeOwned> Fetched<T> {
+    fn read(response: Response, needs_all_nodes: bool) -> Result<Self, Error> {
+        let url = response.url().to_owned();
+        let page: Self = response.json()?;
+        if needs_all_nodes && page.nodes_missing > 0 {
+            return Err(Error::Transport {
+                url,
+                reason: "a part of the broker does not respond".to_owned(),
+                never_sent: false,
+            });
+        }
+        Ok(page)
+    }
 }
 
 #[derive(Debug)]
@@ -50,13 +66,14 @@ impl<T: DeserializeOwned, O> Listing<T, O> {
             fetched: VecDeque::new(),
             next: Next::First,
             nodes_missing: 0,
+            needs_all_nodes: false,
             operation: PhantomData,
         }
     }
 
-    /// The same list from its start, in a type that names no operation.
-    pub(super) fn without_operation(self) -> Listing<T> {
-        Listing::new(&self.client, self.path)
+    pub(super) const fn only_complete_pages(mut self) -> Self {
+        self.needs_all_nodes = true;
+        self
     }
 
     pub(super) fn with(mut self, name: &str, value: &str) -> Self {
@@ -93,7 +110,9 @@ impl<T: DeserializeOwned, O> Listing<T, O> {
             if let Some(cursor) = cursor {
                 path = path.with("cursor", cursor);
             }
-            let page: Fetched<T> = self.client.send(Request::get(path)).await?.json()?;
+            let needs_all_nodes = self.needs_all_nodes;
+            let read = |response| Fetched::<T>::read(response, needs_all_nodes);
+            let page = self.client.send_and_read(Request::get(path), read).await?;
             self.fetched = page.data.into();
             self.nodes_missing = self.nodes_missing.max(page.nodes_missing);
             self.next = page.next_cursor.map_or(Next::End, Next::Cursor);

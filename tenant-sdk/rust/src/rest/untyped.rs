@@ -9,8 +9,8 @@ use super::client::{Client, Request, Response};
 use super::download::Download;
 use super::error::Error;
 use super::event_stream::EventStream;
+use super::listing::Listing;
 use super::path::PathAndQuery;
-pub use super::path::{is_safe_credential_segment, is_safe_segment};
 
 /// A request of any operation.
 #[derive(Clone, Default)]
@@ -41,6 +41,11 @@ impl UntypedRequest {
             .map_err(|error| Error::Options(error.to_string()))?;
         let call = Call::new(client, method, self.path(), Response::optional_json);
         Ok(call.change(|request| self.complete(request)))
+    }
+
+    /// Reads the list of a GET. A page that a live node has not answered counts as a failed attempt.
+    pub fn complete_list(&self, client: &Client) -> Listing<Value> {
+        Listing::new(client, self.path()).only_complete_pages()
     }
 
     /// Reads the response to a GET in parts.

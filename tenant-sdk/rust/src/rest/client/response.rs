@@ -44,6 +44,10 @@ impl Response {
         })
     }
 
+    pub(crate) fn url(&self) -> &str {
+        &self.url
+    }
+
     /// The user session that it begins.
     pub(crate) fn session(&self) -> Result<Secret, Error> {
         self.cookie.clone().ok_or_else(|| Error::UnexpectedAnswer {
