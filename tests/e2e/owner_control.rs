@@ -148,6 +148,11 @@ async fn suspensions(customer: &Customer<'_>) {
     .await;
     assert!(!refusals().await.contains("$integration-"));
 
+    let by_operator = sandbox.tessera("tenant resume plant").await;
+    let said = text(&by_operator.stderr);
+    assert_eq!(by_operator.status.code(), Some(3), "{said}");
+    assert!(said.contains("--as-owner lifts that"), "{said}");
+
     run(sandbox, "tenant suspend plant").await;
     let resumed = customer.tessera("tenant resume plant").await;
     let said = text(&resumed.stderr);

@@ -25,7 +25,6 @@ mod objects;
 pub(crate) mod operation;
 pub(crate) mod organization;
 mod owner;
-mod path_or_query;
 pub(crate) mod plan;
 mod plan_preview;
 mod plan_prices;

@@ -140,7 +140,7 @@ impl ImportArgs {
         doubled_tenant::warn(client.as_ref(), tenant, usernames).await;
         if let Some(client) = client {
             if files.acl.is_some() {
-                upload::filter_wide_subscriptions(&client, tenant, &mut found).await?;
+                upload::filter_wide_subscriptions(&client, tenant).await?;
             }
             upload::create_policies(&client, tenant, &mut found).await?;
             upload::create_credentials(&client, tenant, &mut found).await?;

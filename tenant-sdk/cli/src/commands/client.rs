@@ -6,13 +6,11 @@ use std::time::{Duration, Instant};
 
 use anyhow::Context as _;
 use tessera_api_types::{ClientStatus, ClientSubscription, ErrorCode, SubscriptionPut};
-use tessera_sdk::rest::untyped::is_safe_segment;
 use tessera_sdk::rest::{Api, Client, Listing};
 use tessera_tenancy::client_list::natural_order;
 use time::OffsetDateTime;
 
 use self::activity::ActivityArgs;
-use super::path_or_query::path_or_query;
 use crate::access::ApiArgs;
 use crate::output::{Format, Table, for_terminal, note, print, yes_or_no};
 
@@ -144,10 +142,9 @@ impl ClientArgs {
                 qos,
             } => {
                 let to = SubscriptionPut { qos };
-                let added = path_or_query!(
-                    is_safe_segment(&client_id) && is_safe_segment(&filter),
-                    api.[put_subscription | put_subscription_by_query](&tenant, &client_id, &filter, &to).await
-                );
+                let added = api
+                    .put_subscription_by_query(&tenant, &client_id, &filter, &to)
+                    .await;
                 added.with_context(|| format!("subscribing {client_id} to {filter}"))?;
                 note("subscribed");
                 Ok(())
@@ -157,10 +154,9 @@ impl ClientArgs {
                 client: client_id,
                 filter,
             } => {
-                let removed = path_or_query!(
-                    is_safe_segment(&client_id) && is_safe_segment(&filter),
-                    api.[delete_subscription | delete_subscription_by_query](&tenant, &client_id, &filter).await
-                );
+                let removed = api
+                    .delete_subscription_by_query(&tenant, &client_id, &filter)
+                    .await;
                 removed.with_context(|| format!("unsubscribing {client_id} from {filter}"))?;
                 note("unsubscribed");
                 Ok(())
@@ -169,10 +165,7 @@ impl ClientArgs {
                 tenant,
                 client: client_id,
             } => {
-                let ended = path_or_query!(
-                    is_safe_segment(&client_id),
-                    api.[disconnect_client | disconnect_client_by_query](&tenant, &client_id).await
-                );
+                let ended = api.disconnect_client_by_query(&tenant, &client_id).await;
                 ended.with_context(|| format!("disconnecting {client_id}"))?;
                 note("disconnected");
                 Ok(())
@@ -181,10 +174,7 @@ impl ClientArgs {
                 tenant,
                 client: client_id,
             } => {
-                let deleted = path_or_query!(
-                    is_safe_segment(&client_id),
-                    api.[delete_client | delete_client_by_query](&tenant, &client_id).await
-                );
+                let deleted = api.delete_client_by_query(&tenant, &client_id).await;
                 deleted.with_context(|| format!("deleting the session of {client_id}"))?;
                 note("deleted");
                 Ok(())
@@ -194,10 +184,7 @@ impl ClientArgs {
 }
 
 async fn get(api: Api<'_>, format: Format, tenant: &str, client_id: &str) -> anyhow::Result<()> {
-    let found = path_or_query!(
-        is_safe_segment(client_id),
-        api.[get_client | get_client_by_query](tenant, client_id).await
-    );
+    let found = api.get_client_by_query(tenant, client_id).await;
     let is_for_person = format == Format::Table && for_terminal();
     if is_for_person && matches!(&found, Err(error) if error.status() == Some(404)) {
         note("if it was connected earlier, `tessera client activity` shows why it left");
@@ -216,11 +203,10 @@ async fn subscriptions(
     tenant: &str,
     client_id: &str,
 ) -> anyhow::Result<()> {
-    let found = path_or_query!(
-        is_safe_segment(client_id),
-        api.[list_subscriptions | list_subscriptions_by_query](tenant, client_id)
-            .collect(SUBSCRIPTIONS_MAX).await
-    );
+    let found = api
+        .list_subscriptions_by_query(tenant, client_id)
+        .collect(SUBSCRIPTIONS_MAX)
+        .await;
     let found = found.with_context(|| format!("listing subscriptions of {client_id}"))?;
     print(format, &found, || subscription_table(&found))
 }

@@ -4,13 +4,12 @@ use anyhow::Context as _;
 use tessera_api_types::{
     CreatedCredential, CredentialChange, CredentialDetails, NewCredential, Secret, SecretForm,
 };
-use tessera_sdk::rest::untyped::is_safe_credential_segment;
 use tessera_sdk::rest::{Api, Client, Error, Versioned};
 use tessera_tenancy::{KeyId, ObjectName};
 
 use super::client::time_text;
 use super::login_args::{LoginArgs, SecretFormArgs};
-use super::path_or_query::path_or_query;
+use super::owner::with_options;
 use super::policy_args::{PolicyArgs, policy_text};
 use super::tenant::key_value;
 use super::{WaitArgs, note_applied};
@@ -216,10 +215,7 @@ impl CredentialArgs {
         match self.action {
             Action::List(list) => list.run(&client, format).await,
             Action::Get { tenant, credential } => {
-                let found = path_or_query!(
-                    is_safe_credential_segment(&credential),
-                    api.[get_credential | get_credential_by_query](&tenant, &credential).await
-                );
+                let found = api.get_credential_by_query(&tenant, &credential).await;
                 let found = found.with_context(|| format!("reading credential {credential}"))?;
                 let found = found.value;
                 print(format, &found, || table(std::slice::from_ref(&found)))
@@ -356,18 +352,11 @@ async fn rotate(
     form: SecretForm,
     wait: WaitArgs,
 ) -> Result<Versioned<CreatedCredential>, Error> {
-    if form == SecretForm::Short {
-        path_or_query!(
-            is_safe_credential_segment(credential),
-            api.[rotate_credential | rotate_credential_by_query](tenant, credential)
-                .secret_form("short").wait(wait.wait()).await
-        )
-    } else {
-        path_or_query!(
-            is_safe_credential_segment(credential),
-            api.[rotate_credential | rotate_credential_by_query](tenant, credential).wait(wait.wait()).await
-        )
-    }
+    let call = api.rotate_credential_by_query(tenant, credential);
+    let form = (form == SecretForm::Short).then_some("short");
+    with_options!(call, secret_form: form)
+        .wait(wait.wait())
+        .await
 }
 
 async fn delete(
@@ -377,18 +366,9 @@ async fn delete(
     purge_messages: bool,
     wait: WaitArgs,
 ) -> anyhow::Result<()> {
-    let done = if purge_messages {
-        path_or_query!(
-            is_safe_credential_segment(credential),
-            api.[delete_credential | delete_credential_by_query](tenant, credential)
-                .purge("messages").wait(wait.wait()).await
-        )
-    } else {
-        path_or_query!(
-            is_safe_credential_segment(credential),
-            api.[delete_credential | delete_credential_by_query](tenant, credential).wait(wait.wait()).await
-        )
-    };
+    let call = api.delete_credential_by_query(tenant, credential);
+    let call = with_options!(call, purge: purge_messages.then_some("messages"));
+    let done = call.wait(wait.wait()).await;
     let done = done.with_context(|| format!("deleting credential {credential}"))?;
     note_applied("deleted", done.map(|accepted| accepted.applied));
     Ok(())
@@ -402,10 +382,10 @@ async fn change(
     to: &CredentialChange,
     wait: WaitArgs,
 ) -> anyhow::Result<()> {
-    let changed = path_or_query!(
-        is_safe_credential_segment(credential),
-        api.[patch_credential | patch_credential_by_query](tenant, credential, to).wait(wait.wait()).await
-    );
+    let changed = api
+        .patch_credential_by_query(tenant, credential, to)
+        .wait(wait.wait())
+        .await;
     let changed = changed
         .with_context(|| format!("changing credential {credential}"))?
         .value;

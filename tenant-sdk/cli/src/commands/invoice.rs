@@ -3,7 +3,7 @@
 use std::collections::HashSet;
 
 use anyhow::{Context as _, bail, ensure};
-use tessera_api_types::{ErrorCode, Invoice, InvoiceLine, InvoiceSummary};
+use tessera_api_types::{Invoice, InvoiceLine, InvoiceSummary};
 use tessera_sdk::rest::Client;
 
 use super::owner::{Owner, OwnerArgs, with_options};
@@ -155,13 +155,7 @@ async fn get(
         with_options!(api.get_organization_invoice(organization, month), plan: plan)
             .limit(PAGE_TENANTS_MAX)
     };
-    let mut invoice = match page(month).summary(PAGE_TENANTS_MAX).await {
-        // An older server has no summaries.
-        Err(error) if !only_summary && error.code() == Some(ErrorCode::InvalidParameter) => {
-            page(month).await?
-        }
-        result => result?,
-    };
+    let mut invoice = page(month).summary(PAGE_TENANTS_MAX).await?;
     if only_summary {
         (invoice.lines, invoice.next_cursor) = (None, None);
     }

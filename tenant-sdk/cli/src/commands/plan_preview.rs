@@ -33,7 +33,7 @@ pub(super) async fn confirm(
     is_confirmed: bool,
 ) -> anyhow::Result<()> {
     let preview = match client.api().preview_plan_change(tenant, plan).await {
-        // An older server has no previews. Otherwise the change is refused too, and names the plans to choose from.
+        // The change is refused too, and its error names the plans to choose from.
         Err(error) if error.code() == Some(ErrorCode::NotFound) => return Ok(()),
         result => result.with_context(|| format!("changing tenant {tenant}"))?,
     };

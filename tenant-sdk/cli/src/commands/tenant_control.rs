@@ -74,8 +74,7 @@ impl SuspensionArgs {
 
     pub(super) async fn resume(self, client: &Client) -> anyhow::Result<TenantDetails> {
         let (api, tenant, wait) = (client.api(), &self.tenant, self.wait.wait());
-        let is_for_owner = self.is_for_owner(client).await?;
-        let done = match is_for_owner {
+        let done = match self.is_for_owner(client).await? {
             true => api.delete_owner_suspension(tenant).wait(wait).await,
             false => api.resume_tenant(tenant).wait(wait).await,
         };
@@ -83,12 +82,8 @@ impl SuspensionArgs {
             .with_context(|| format!("resuming tenant {tenant}"))?
             .value;
         if let Some(why) = resumed.suspended_for.map(remaining_suspension) {
-            // Scripts of operators rely on the exit code 0 here.
-            if is_for_owner {
-                let message = format!("tenant {tenant} is still suspended; {why}");
-                return Err(NotAuthorised(message).into());
-            }
-            note(why);
+            let message = format!("tenant {tenant} is still suspended; {why}");
+            return Err(NotAuthorised(message).into());
         }
         Ok(resumed)
     }
@@ -169,15 +164,13 @@ impl DeleteArgs {
             ));
         }
         let call = client.api().delete_tenant(tenant).wait(self.wait.wait());
-        // An older control plane refuses the parameter, so it is sent only if it is wanted.
-        let call = with_options!(call, if_drained: self.if_drained.then_some(true));
-        let done = call.with_operation().await;
+        let done = call.if_drained(self.if_drained).with_operation().await;
         let done = done.with_context(|| format!("deleting tenant {tenant}"))?;
         deleted(client, format, done, self.until_removed).await
     }
 }
 
-/// It never stops the deletion: scripts may lack the scope for the count, or talk to an older control plane.
+/// It never stops the deletion: scripts may lack the scope for the count.
 async fn warning_of_loss(client: &Client, tenant: &str) -> Option<String> {
     let counting = async { client.api().count_undelivered_messages(tenant).await };
     match tokio::time::timeout(COUNT_LIMIT, counting).await {

@@ -18,30 +18,12 @@ use crate::output::note;
 const BATCH_LEN: usize = 1_000;
 
 /// Lets devices subscribe to more than they may read, as mosquitto does.
-pub(super) async fn filter_wide_subscriptions(
-    client: &Client,
-    tenant: &str,
-    found: &mut Found,
-) -> anyhow::Result<()> {
+pub(super) async fn filter_wide_subscriptions(client: &Client, tenant: &str) -> anyhow::Result<()> {
     let change = TenantChange::default().with_setting("wide_subscriptions", "filter");
     let call = client.api().patch_tenant(tenant, &change);
-    match call.wait(Wait::Applied).await {
-        Ok(_) => note("the tenant has the setting wide_subscriptions=filter now"),
-        // The installation is older than the setting.
-        Err(error)
-            if matches!(
-                error.code(),
-                Some(ErrorCode::ValidationFailed | ErrorCode::UpgradeNeeded)
-            ) =>
-        {
-            let text =
-                format!("a subscription to more than a device may read will be refused: {error}");
-            found
-                .acl_remarks
-                .push(Remark::loss(Location::WholeFile, text));
-        }
-        Err(error) => return Err(error).context("setting wide_subscriptions=filter"),
-    }
+    let changed = call.wait(Wait::Applied).await;
+    changed.context("setting wide_subscriptions=filter")?;
+    note("the tenant has the setting wide_subscriptions=filter now");
     Ok(())
 }
 

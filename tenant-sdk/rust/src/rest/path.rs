@@ -85,16 +85,11 @@ pub(crate) fn query_time(time: OffsetDateTime) -> String {
 
 /// Whether a name arrives as one segment of the path. Encoding does not protect it: HTTP libraries resolve `%2E%2E` like
 /// `..`, and some proxies decode slashes, merge them, or cut off what follows a semicolon.
-pub fn is_safe_segment(name: &str) -> bool {
+fn is_safe_segment(name: &str) -> bool {
     name.split(['/', '\\']).all(|part| {
         let before_semicolon = part.split(';').next().unwrap_or_default();
         !matches!(before_semicolon, "" | "." | "..")
     })
-}
-
-/// The same for the name of a credential. `credentials/import` is another route.
-pub fn is_safe_credential_segment(name: &str) -> bool {
-    is_safe_segment(name) && name != "import"
 }
 
 /// Percent-encodes all but the unreserved characters (RFC 3986, 2.3): a name of any form stays one

@@ -134,11 +134,7 @@ func (w *eventWebhook) read(ctx context.Context, op operation) (string, error) {
 
 // body leaves the headers alone if the configuration has never had any, since it could not restore them.
 func (w *eventWebhook) body(ctx context.Context, op operation, before eventWebhook) tessera.EventWebhookPut {
-	body := tessera.EventWebhookPut{URL: w.URL, Events: w.Events}
-	// Older control planes refuse the member.
-	if w.Format != tessera.WebhookFormatBatch {
-		body.Format = w.Format
-	}
+	body := tessera.EventWebhookPut{URL: w.URL, Events: w.Events, Format: w.Format}
 	op.diagnostics.Append(op.config.GetAttribute(ctx, path.Root("headers_wo"), &body.Headers)...)
 	if body.Headers == nil && !before.HeadersVersion.IsNull() {
 		body.Headers = map[string]tessera.Secret{}

@@ -26,7 +26,7 @@ export const RESOURCES: readonly Resource[] = [
   { title: "Disk", key: "disk_bytes", describe: ({ used, total }) => `${formatBytes(total - used)} free` },
 ];
 
-/** A node that is down, or has an older version, has no figures. */
+/** A node that is down, or has not reported lately, has no figures. */
 export function ResourceMeter({ machine, resource }: { machine: Machine; resource: Resource }): ReactNode {
   const usage = machine.node?.resources?.[resource.key];
   if (!usage?.total || isDown(machine)) return <None>Not reported</None>;
