@@ -10,8 +10,7 @@ use anyhow::{Context as _, ensure};
 use clap::Args;
 use hdrhistogram::Histogram;
 use serde::Serialize;
-use tessera_sdk::rest::Wait;
-use tessera_sdk::types::{QuotaOverride, QuotasPatch};
+use tessera_sdk::types::{NewOverride, OverridesPatch};
 use tokio::time::{sleep, timeout};
 
 use crate::client::Client;
@@ -73,13 +72,13 @@ impl LiveOptions {
         for change in 0..self.changes {
             // For its keep alive.
             connected.ping().await?;
-            let closed = (change % 2 == 0).then_some(QuotaOverride { limit: Some(1) });
+            let closed = (change % 2 == 0).then_some(NewOverride::new(Some(1)));
             let (accepts, begun) = (closed.is_none(), Instant::now());
-            let patch = QuotasPatch {
+            let patch = OverridesPatch {
                 quotas: [("connections".to_owned(), closed)].into(),
                 reason: None,
             };
-            api.patch_quotas(slug, &patch, "*", Wait::Committed).await?;
+            api.api().patch_quotas(slug, "*", &patch).await?;
             let in_force = timeout(WAIT_MAX, until_all(&nodes, accepts, change)).await;
             in_force.context("the change does not come into force")?;
             times.record(begun.elapsed().as_millis().try_into()?)?;

@@ -274,7 +274,7 @@ impl Machines {
         let deadline = Instant::now() + SETTLE_MAX;
         loop {
             self.check_running()?;
-            match self.api.cluster().await {
+            match self.api.api().get_cluster().await {
                 Ok(cluster) if cluster.is_settled => return Ok(cluster),
                 last => ensure!(
                     Instant::now() < deadline,
@@ -288,7 +288,7 @@ impl Machines {
     /// The id of a node in its cluster.
     pub(crate) async fn id(&self, node: usize) -> anyhow::Result<String> {
         let address = address(node, self.advertised_port).to_string();
-        let mut members = self.api.cluster().await?.members.into_iter();
+        let mut members = self.api.api().get_cluster().await?.members.into_iter();
         let member = members
             .find(|member| member.address == address && member.state != MemberState::Removed);
         Ok(member.context("the node is no member")?.node)

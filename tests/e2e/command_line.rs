@@ -16,8 +16,7 @@ async fn a_customer_works_with_the_command_line_and_the_generated_methods() {
     let mut dev = sandbox.start().await;
     follow_in(&sandbox, PAGE).await;
     let url = dev.ready["api_url"].as_str().unwrap();
-    let key = dev.ready["platform_api_key"].as_str().unwrap();
-    generated_methods(&Client::builder(url).api_key(key).build().unwrap()).await;
+    generated_methods(&dev.rest()).await;
     generated_methods_of_a_user(&dev, url).await;
     refusals_and_short_tables(&sandbox).await;
     a_session_is_private_and_ends(&sandbox, &dev).await;

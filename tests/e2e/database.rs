@@ -106,13 +106,13 @@ async fn nodes_refuse_a_database_without_tenants_until_an_operator_allows_it() {
     installation.start_control().await;
     let rest = installation.rest();
     until("the node says why it refuses the database", || async {
-        let nodes = rest.node_statuses().collect(1).await.unwrap();
+        let nodes = rest.api().list_nodes().collect(1).await.unwrap();
         let problem = nodes.first().and_then(|node| node.problem.clone());
         problem.is_some_and(|problem| problem.contains("has no tenant"))
     })
     .await;
     assert!(device.is_accepted().await);
-    assert!(rest.allow_empty_config().await.unwrap().empty_allowed);
+    assert!(rest.api().allow_empty_config().await.unwrap().empty_allowed);
     until("the node accepts it", || async {
         !device.is_accepted().await
     })

@@ -10,6 +10,7 @@ use std::time::Duration;
 use rustix::process::{Pid, Signal, kill_process};
 use serde_json::Value;
 use tempfile::TempDir;
+use tessera_sdk::rest::Client;
 use tessera_test_postgres::Database;
 use tessera_test_postgres::shared::TestDatabase;
 use tokio::process::{Child, Command};
@@ -137,6 +138,13 @@ impl Sandbox {
 }
 
 impl Dev {
+    /// A client with the key of the platform administrator.
+    pub(crate) fn rest(&self) -> Client {
+        let member = |name: &str| self.ready[name].as_str().unwrap();
+        let builder = Client::builder(member("api_url")).api_key(member("platform_api_key"));
+        builder.build().unwrap()
+    }
+
     /// Waits for a ready file that differs from `before`, and reads it.
     pub(crate) async fn until_ready_again(&mut self, before: &Value) {
         let deadline = Instant::now() + TIMEOUT;

@@ -78,7 +78,7 @@ async fn every_client_connects_to_every_port_with_every_credential() {
     let folder = installed().await;
     let sandbox = Sandbox::new();
     let mut dev = sandbox.start().await;
-    let proofs = Proofs::create(&sandbox, &dev.ready).await;
+    let proofs = Proofs::create(&sandbox, &dev).await;
     let runs = TABLE.iter().map(async |(client, ports, credentials)| {
         let mut attempts = Vec::new();
         for port in *ports {

@@ -6,7 +6,7 @@ use std::path::{Path, PathBuf};
 use std::process::{Child, Command, Stdio};
 
 use rustix::process::Signal;
-use tessera_api_types::{CredentialCreate, TenantCreate};
+use tessera_api_types::{NewCredential, NewTenant};
 use tessera_sdk::rest::{Client, Wait};
 use tessera_test_postgres::Database;
 use tokio::net::TcpStream;
@@ -39,14 +39,9 @@ impl Installation {
         let mut installation = Self::prepare(database);
         installation.start_control().await;
         installation.start_node(&[]).await;
-        let acme = TenantCreate {
-            slug: "acme".to_owned(),
-            plan: "free".to_owned(),
-            organization: None,
-            labels: std::collections::BTreeMap::new(),
-        };
         let rest = installation.rest();
-        let made = rest.create_tenant(&acme, Wait::Applied).await.unwrap();
+        let call = rest.api().create_tenant(&NewTenant::new("acme", "free"));
+        let made = call.wait(Wait::Applied).await.unwrap();
         assert_eq!(made.value.applied.unwrap().nodes, 1);
         installation
     }
@@ -172,7 +167,7 @@ impl Installation {
             .env("HTTP_PROXY", "http://127.0.0.1:9");
         self.node = Some(Process(command.spawn().unwrap()));
         let live = || async {
-            let nodes = self.rest().nodes().collect(1).await;
+            let nodes = self.rest().api().list_nodes().collect(1).await;
             nodes.is_ok_and(|nodes| nodes.iter().any(|node| node.live))
         };
         until("the node is connected to the control plane", live).await;
@@ -222,19 +217,15 @@ impl Installation {
 
     /// Creates a credential in `acme` and waits until the node accepts it.
     pub(crate) async fn device(&self, name: &str) -> Login {
-        let create = CredentialCreate {
-            username: name.to_owned(),
-            policy: None,
-        };
-        let acme = self.rest().tenant("acme");
-        let made = acme
-            .create_credential(&create, Wait::Applied)
-            .await
-            .unwrap();
+        let call = self
+            .rest()
+            .api()
+            .create_credential("acme", &NewCredential::new(name));
+        let made = call.wait(Wait::Applied).await.unwrap().value;
         let login = Login {
             port: self.sandbox.mqtt_port,
             username: format!("acme.{name}"),
-            password: made.secret.expose().to_owned(),
+            password: made.secret.unwrap().expose().to_owned(),
         };
         let applied = made.credential.applied.unwrap();
         if applied.nodes == 1 {
@@ -250,8 +241,8 @@ impl Installation {
     /// Deletes the credential of a device and waits until the node refuses it.
     pub(crate) async fn revoke(&self, device: &Login) {
         let (_, name) = device.username.split_once('.').unwrap();
-        let acme = self.rest().tenant("acme");
-        let behind = acme.delete_credential(name, Wait::Applied).await.unwrap();
+        let call = self.rest().api().delete_credential("acme", name);
+        let behind = call.wait(Wait::Applied).await.unwrap();
         if behind.is_none() {
             assert!(
                 !device.is_accepted().await,

@@ -8,7 +8,6 @@ use futures_util::future::join_all;
 use rustix::process::Signal;
 use serde_json::Value;
 use tessera_api_types::Event;
-use tessera_sdk::rest::Client;
 use tokio::io::{AsyncBufReadExt as _, AsyncReadExt as _, AsyncWriteExt as _, BufReader};
 use tokio::net::{TcpListener, TcpStream};
 use tokio::time::timeout;
@@ -51,11 +50,7 @@ async fn every_device_of_a_killed_node_is_disconnected_by_webhook_and_by_stream(
     );
     let single = Receiver::add(&sandbox, "single").await;
     failing.fails.store(true, Ordering::Relaxed);
-    let rest = Client::builder(dev.ready["api_url"].as_str().unwrap());
-    let rest = rest
-        .api_key(dev.ready["platform_api_key"].as_str().unwrap())
-        .build()
-        .unwrap();
+    let rest = dev.rest();
     let mut stream = rest.api().stream_events("demo");
     stream.open().await.unwrap();
 

@@ -101,9 +101,9 @@ impl Clients {
 async fn start_node(installation: &mut Installation, options: &[&str]) {
     installation.start_node(options).await;
     let rest = installation.rest();
-    let head = rest.config_head().await.unwrap().revision;
+    let head = rest.api().get_config_head().await.unwrap().revision;
     until("the node has the configuration", || async {
-        let nodes = rest.nodes().collect(1).await.unwrap();
+        let nodes = rest.api().list_nodes().collect(1).await.unwrap();
         nodes[0].applied_revision >= Some(head)
     })
     .await;

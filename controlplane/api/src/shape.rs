@@ -20,14 +20,9 @@ pub(crate) fn organization(
     row: OrganizationRow,
     config: Option<Revision>,
 ) -> shape::OrganizationDetails {
-    let mut organization = shape::OrganizationDetails::from(shape::Organization {
-        id: row.id,
-        slug: row.slug,
-        name: row.name,
-        revision: row.revision,
-        created_at: row.created_at,
-        config_revision: config.map(|revision| revision.0),
-    });
+    let mut organization =
+        shape::OrganizationDetails::new(row.id, row.slug, row.name, row.revision, row.created_at);
+    organization.config_revision = config.map(|revision| revision.0);
     organization.suspension_reason = row.suspension_reason;
     organization.billing_address = row.billing_address;
     organization.tax_id = row.tax_id;
@@ -55,33 +50,27 @@ pub(crate) fn plan(row: PlanRow) -> shape::PlanVersion {
         limit: row.limits.get(limit.code),
         unit: limit.unit.to_owned(),
     });
-    let mut plan = shape::PlanVersion::from(shape::Plan {
-        slug: row.slug,
-        limits: limits.collect(),
-    });
-    plan.version = row.version;
-    plan
+    shape::PlanVersion::new(row.slug, row.version, limits.collect())
 }
 
 pub(crate) fn tenant(row: TenantRow) -> shape::TenantDetails {
     let status = row.effective_status();
-    let mut tenant = shape::TenantDetails::from(shape::Tenant {
-        id: row.id,
-        slug: row.slug,
-        status: match status {
-            TenantStatus::Active => shape::TenantStatus::Active,
-            TenantStatus::Suspended => shape::TenantStatus::Suspended,
-        },
-        plan: row.plan,
-        organization: row.organization,
-        labels: row.labels,
-        settings: row.settings.effective(),
-        revision: row.revision,
-        config_revision: row.config_revision.0,
-        created_at: row.created_at,
-        updated_at: row.updated_at,
-        applied: None,
-    });
+    let mut tenant = shape::TenantDetails::new(
+        row.id,
+        row.slug,
+        row.plan,
+        row.revision,
+        row.config_revision.0,
+        row.created_at,
+        row.updated_at,
+    );
+    tenant.status = match status {
+        TenantStatus::Active => shape::TenantStatus::Active,
+        TenantStatus::Suspended => shape::TenantStatus::Suspended,
+    };
+    tenant.organization = row.organization;
+    tenant.labels = row.labels;
+    tenant.settings = row.settings.effective();
     tenant.deletion_protection = row.deletion_protection;
     if let Some(template) = row.template {
         tenant.template = Some(template.name.to_string());
@@ -119,18 +108,17 @@ pub(crate) fn credential(row: CredentialRow, tenant: &TenantSlug) -> shape::Cred
         fingerprint: certificate.fingerprint,
         created_at: certificate.created_at,
     });
-    let mut details = shape::CredentialDetails::from(shape::Credential {
-        id: row.id,
-        mqtt_username: format!("{tenant}.{}", row.username),
-        username: row.username,
-        policy: None,
-        secrets: secrets.collect(),
-        revision: row.revision,
-        config_revision: row.config_revision.0,
-        created_at: row.created_at,
-        updated_at: row.updated_at,
-        applied: None,
-    });
+    let mqtt_username = format!("{tenant}.{}", row.username);
+    let mut details = shape::CredentialDetails::new(
+        row.id,
+        row.username,
+        mqtt_username,
+        row.revision,
+        row.config_revision.0,
+        row.created_at,
+        row.updated_at,
+    );
+    details.secrets = secrets.collect();
     details.policy = policy;
     details.policy_name = row.shared_policy.map(|shared| shared.name);
     details.passwords = passwords.collect();
@@ -146,16 +134,16 @@ fn method_of(hash: &PasswordHash) -> &str {
 }
 
 pub(crate) fn api_key(row: ApiKeyRow, config: Option<Revision>) -> shape::ApiKeyDetails {
-    let mut key = shape::ApiKeyDetails::from(shape::ApiKey {
-        id: row.id,
-        name: row.name,
-        role: role(row.terms.role),
-        key_id: row.key_id,
-        tenant: row.owner.tenant(),
-        revision: row.revision,
-        created_at: row.created_at,
-        config_revision: config.map(|revision| revision.0),
-    });
+    let mut key = shape::ApiKeyDetails::new(
+        row.id,
+        row.name,
+        role(row.terms.role),
+        row.key_id,
+        row.revision,
+        row.created_at,
+    );
+    key.config_revision = config.map(|revision| revision.0);
+    key.tenant = row.owner.tenant();
     key.organization = row.owner.organization();
     key.scopes = row.terms.scopes.map(Scopes::names);
     key.expires_at = row.terms.expires_at;
@@ -165,14 +153,13 @@ pub(crate) fn api_key(row: ApiKeyRow, config: Option<Revision>) -> shape::ApiKey
 }
 
 pub(crate) fn quotas(rows: &QuotaRows, usage: &BTreeMap<String, UsageRow>) -> shape::TenantQuotas {
-    let mut quotas = shape::TenantQuotas::from(shape::Quotas {
-        data: LIMITS.iter().map(|limit| quota(rows, limit)).collect(),
-        plan: rows.plan.clone(),
-        revision: rows.revision,
-        config_revision: rows.config_revision.0,
-        applied: None,
-    });
-    quotas.plan_version = rows.plan_version;
+    let mut quotas = shape::TenantQuotas::new(
+        LIMITS.iter().map(|limit| quota(rows, limit)).collect(),
+        rows.plan.clone(),
+        rows.plan_version,
+        rows.revision,
+        rows.config_revision.0,
+    );
     quotas.dropped = tessera_store::dropped_by_reason(usage);
     let (uncapped, effective) = (rows.overrides.effective(&rows.granted), rows.effective());
     for (quota, limit) in quotas.data.iter_mut().zip(&LIMITS) {
@@ -227,26 +214,24 @@ pub(crate) fn statements_of(statements: &Statements) -> Vec<shape::PolicyRule> {
     statements.map(shape::PolicyRule::from).collect()
 }
 
-fn quota(rows: &QuotaRows, limit: &LimitRow) -> shape::Quota {
-    let overridden = rows.overrides.get(limit.code);
-    let plan_limit = rows.granted.get(limit.code);
-    shape::Quota {
-        name: limit.name.to_owned(),
-        limit: overridden.map_or(plan_limit, |to| {
-            to.limit.map(|value| value.min(limit.value_max))
-        }),
-        unit: limit.unit.to_owned(),
-        scope: limit.kind.scope().to_owned(),
-        source: match overridden {
-            Some(_) => shape::QuotaSource::Override,
-            None => shape::QuotaSource::Plan,
-        },
-        plan_limit,
-        reason: overridden.and_then(|to| to.reason.clone()),
-        at_limit: shape::AtLimit {
-            v5: limit.at_limit.v5.to_owned(),
-            v3: limit.at_limit.v3.to_owned(),
-        },
-        description: limit.doc.to_owned(),
+fn quota(rows: &QuotaRows, limit: &LimitRow) -> shape::QuotaDetails {
+    let at_limit = shape::AtLimit {
+        v5: limit.at_limit.v5.to_owned(),
+        v3: limit.at_limit.v3.to_owned(),
+    };
+    let mut quota = shape::QuotaDetails::new(
+        limit.name.to_owned(),
+        limit.unit.to_owned(),
+        limit.kind.scope().to_owned(),
+        at_limit,
+        limit.doc.to_owned(),
+    );
+    quota.plan_limit = rows.granted.get(limit.code);
+    quota.limit = quota.plan_limit;
+    if let Some(to) = rows.overrides.get(limit.code) {
+        quota.source = shape::QuotaSource::Override;
+        quota.limit = to.limit.map(|value| value.min(limit.value_max));
+        quota.reason.clone_from(&to.reason);
     }
+    quota
 }

@@ -76,6 +76,34 @@ pub struct ApiKeyDetails {
     pub config_revision: Option<u64>,
 }
 
+impl ApiKeyDetails {
+    /// A key of the platform with all scopes of its role, which never expires.
+    pub const fn new(
+        id: ApiKeyId,
+        name: String,
+        role: Role,
+        key_id: KeyId,
+        revision: u64,
+        created_at: OffsetDateTime,
+    ) -> Self {
+        Self {
+            id,
+            name,
+            role,
+            scopes: None,
+            key_id,
+            tenant: None,
+            organization: None,
+            revision,
+            created_at,
+            created_by: None,
+            expires_at: None,
+            last_used_at: None,
+            config_revision: None,
+        }
+    }
+}
+
 /// An API key with its secret: the answer to creating it. Shown once.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 #[schema(as = ApiKeyWithSecret)]
@@ -137,6 +165,21 @@ pub struct WhoamiDetails {
     /// From then on it is refused; null if it does not expire.
     #[serde(default, with = "time::serde::rfc3339::option")]
     pub expires_at: Option<OffsetDateTime>,
+}
+
+impl WhoamiDetails {
+    /// A key of the platform, which never expires.
+    pub const fn new(api_key: ApiKeyId, name: String, role: Role, scopes: Vec<String>) -> Self {
+        Self {
+            api_key,
+            name,
+            role,
+            scopes,
+            tenant: None,
+            organization: None,
+            expires_at: None,
+        }
+    }
 }
 
 /// The organization of an organization's key.

@@ -34,7 +34,6 @@
 //! - [`health`]: about the process.
 //! - [`headers`]: the names of headers and parameters that the API gives a meaning to.
 //! - [`named`]: names of schemas that the API document fills in.
-//! - `compat`: older types that released programs use, such as those of [`tenants`] and [`credentials`].
 //! - `context`: the file in which `tessera dev` leaves its addresses and keys for the client commands. Not part of the SDK.
 //!
 //! # Invariants
@@ -46,8 +45,8 @@
 //! - `revision` is the number of a resource's state and stands in its `ETag` as `"r<revision>"`. It is
 //!   given once in an installation, so no other resource ever has it.
 //!   `config_revision` is the number of the pushed change, which nodes report when they applied it.
-//! - Customers' programs write these types out, with all their fields. So a released type gets no new field:
-//!   a type beside it does, as [`NodeStatus`] beside [`Node`], which is `non_exhaustive` and can grow.
+//! - A type that may get more fields is `non_exhaustive`, so that customers' programs do not write it out. The server makes one
+//!   with `new` or `default`, and then sets its other fields.
 //! - An answer to a write has `applied` only if the caller asked with `?wait=applied`.
 //! - Only the feature `openapi` compiles `utoipa`, and the SDK leaves it off. Then `utoipa` is the name of a stand-in, whose
 //!   `ToSchema` derives nothing. All else that uses `utoipa` needs `#[cfg(feature = "openapi")]`.
@@ -72,7 +71,6 @@ pub mod caps;
 pub mod client_activity;
 pub mod clients;
 pub mod cluster;
-mod compat;
 pub mod connect_attempts;
 #[doc(hidden)]
 #[allow(missing_docs, reason = "only the program `tessera` uses it")]
@@ -127,9 +125,9 @@ pub mod users;
 pub mod worker;
 
 pub use api_key_details::{
-    ApiKeyDetails, BACKEND_SCOPES, CreatedApiKey, NewApiKey, WhoamiDetails, WhoamiOrganization,
+    ApiKeyDetails, BACKEND_SCOPES, CreatedApiKey, NewApiKey, Role, WhoamiDetails,
+    WhoamiOrganization, WhoamiTenant,
 };
-pub use api_keys::{ApiKey, ApiKeyCreate, ApiKeyWithSecret, Role};
 pub use audit::{AuditActor, AuditEntry};
 pub use branding::{Branding, BrandingPut};
 pub use browser_sign_ins::{BrowserSignIn, BrowserSignInCodes, BrowserSignInFinish};
@@ -142,11 +140,7 @@ pub use cluster::{
     Cluster, ClusterLevelPut, ClusterMember, ClusterRange, MemberState, MemberStatePut,
     RangeLeaderPut, RelayedMember, TenantNode, TenantPlacement,
 };
-pub use compat::{api_keys, credentials, organizations, plans, quotas, tenants, whoami};
 pub use connect_attempts::ConnectAttempt;
-pub use credentials::{
-    Credential, CredentialCreate, CredentialPatch, CredentialWithSecret, LiveSecret,
-};
 pub use credits::{Credit, CreditCreate, CreditLimit, CreditLimitPut};
 pub use email_changes::{EmailChange, EmailChangeRequest};
 pub use endpoints::{Endpoint, Endpoints};
@@ -179,7 +173,8 @@ pub use invoices::{
 pub use links::{Link, LinkDescription, LinkKind, LinkNeed, LinkToken, LinkUse};
 pub use logins::{
     AcceptedCertificate, CreatedCredential, CredentialChange, CredentialDetails, CredentialImport,
-    ImportResult, ImportedCredential, ImportedCredentials, LivePassword, NewCredential, SecretForm,
+    ImportResult, ImportedCredential, ImportedCredentials, LivePassword, LiveSecret, NewCredential,
+    SecretForm,
 };
 pub use members::{Member, MemberPatch, MemberRole};
 pub use messages::{
@@ -193,31 +188,25 @@ pub use objects::{
 };
 pub use operations::{Operation, OperationKind, OperationNode, OperationState};
 pub use organization_details::{
-    OrganizationDetails, OrganizationLimits, OrganizationLimitsPatch, OrganizationLimitsPut,
-    OrganizationPatch, OrganizationSuspend, TenantOrganizationPut,
+    OrganizationCreate, OrganizationDetails, OrganizationLimits, OrganizationLimitsPatch,
+    OrganizationLimitsPut, OrganizationPatch, OrganizationSuspend, TenantOrganizationPut,
 };
-pub use organizations::{Organization, OrganizationCreate};
 pub use page::{Applied, Page, WriteAccepted};
 pub use plan_previews::{LoweredQuota, PlanChangeCharges, PlanPreview};
-pub use plans::{Plan, PlanLimit};
 pub use platform::{
-    ConfigHead, ConfigStatus, Node, NodeData, NodeResources, NodeStatus, OlderSecrets,
-    ResourceUsage, UnknownTenant, UnknownTenantAdopt,
+    ConfigStatus, NodeData, NodeResources, NodeStatus, OlderSecrets, ResourceUsage, UnknownTenant,
+    UnknownTenantAdopt,
 };
-pub use policies::{
-    DeviceAction, Policy, PolicyAction, PolicyEffect, PolicyRename, PolicyRule, PolicyRules,
-    PolicyStatement,
-};
+pub use policies::{DeviceAction, PolicyEffect, PolicyRename, PolicyRule, PolicyRules};
 pub use policy_previews::{AffectedConnection, PolicyPreview};
 pub use policy_tests::{PolicyDecision, PolicyTest, PolicyVariable};
-pub use prices::{NewPlanVersion, PlanPrices, Price, Prices};
+pub use prices::{NewPlanVersion, PlanPrices, Price, Prices, QuotaOverride};
 pub use problem::{ErrorCode, FieldError, Problem};
 pub use queues::{MessageOrigin, Queue, QueueKind};
 pub use quota_details::{
-    NearLimit, NewOverride, OverridesPatch, OverridesPut, PlanChange, PlanMove, PlanVersion,
-    QuotaDetails, TenantQuotas,
+    AtLimit, NearLimit, NewOverride, OverridesPatch, OverridesPut, PlanLimit, PlanMove,
+    PlanVersion, QuotaDetails, QuotaSource, TenantQuotas,
 };
-pub use quotas::{AtLimit, Quota, QuotaOverride, QuotaSource, Quotas, QuotasPatch, QuotasPut};
 pub use reserved_slugs::ReservedSlug;
 pub use second_factors::{
     RecoveryCodes, SecondFactor, SecondFactorBegin, SecondFactorProof, SecondFactorRequirement,
@@ -233,12 +222,11 @@ pub use stored::{
 };
 pub use templates::{Template, TemplateFailure, TemplatePut, TemplateStatus};
 pub use tenant_details::{
-    NewTenant, SuspensionCause, TenantChange, TenantDefinition, TenantDetails,
+    NewTenant, SuspensionCause, TenantChange, TenantDefinition, TenantDetails, TenantStatus,
 };
 pub use tenant_health::{
     HealthProblem, HealthProblemKind, HealthState, TenantHealth, UndeliveredMessages,
 };
-pub use tenants::{Tenant, TenantCreate, TenantEnsure, TenantPatch, TenantStatus};
 pub use tessera_tenancy::TenantSettings;
 pub use tessera_tenancy::registry::choices::*;
 pub use tokens::{NewToken, Token};
@@ -248,4 +236,3 @@ pub use users::{
     Me, MePatch, Membership, PasswordResetRequest, PlatformRole, SignIn, User, UserPatch,
     UserSession,
 };
-pub use whoami::{Whoami, WhoamiTenant};

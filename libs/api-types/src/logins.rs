@@ -69,6 +69,37 @@ pub struct CredentialDetails {
     pub applied: Option<Applied>,
 }
 
+impl CredentialDetails {
+    /// A credential that may do everything, and has nothing to log in with.
+    pub const fn new(
+        id: CredentialId,
+        username: DeviceUsername,
+        mqtt_username: String,
+        revision: u64,
+        config_revision: u64,
+        created_at: OffsetDateTime,
+        updated_at: OffsetDateTime,
+    ) -> Self {
+        Self {
+            id,
+            username,
+            mqtt_username,
+            policy: None,
+            policy_name: None,
+            secrets: Vec::new(),
+            passwords: Vec::new(),
+            certificates: Vec::new(),
+            labels: BTreeMap::new(),
+            last_used_at: None,
+            revision,
+            config_revision,
+            created_at,
+            updated_at,
+            applied: None,
+        }
+    }
+}
+
 /// A valid secret, without its secret part.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct LiveSecret {

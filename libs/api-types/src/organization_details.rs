@@ -50,6 +50,31 @@ pub struct OrganizationDetails {
     pub config_revision: Option<u64>,
 }
 
+impl OrganizationDetails {
+    /// An active organization without billing details.
+    pub const fn new(
+        id: OrganizationId,
+        slug: String,
+        name: String,
+        revision: u64,
+        created_at: OffsetDateTime,
+    ) -> Self {
+        Self {
+            id,
+            slug,
+            name,
+            billing_address: None,
+            suspension_reason: None,
+            tax_id: None,
+            customer_id: None,
+            tax_note: None,
+            revision,
+            created_at,
+            config_revision: None,
+        }
+    }
+}
+
 /// `PATCH /v1/organizations/{organization}`, a merge patch: what is absent stays.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]

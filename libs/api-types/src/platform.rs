@@ -1,13 +1,10 @@
 //! What the platform's operators see: nodes, the head of the configuration, data of unknown tenants.
 
-mod compat;
-
 use serde::{Deserialize, Serialize};
 use tessera_tenancy::{ResourceSample, TenantId, Utilization};
 use time::OffsetDateTime;
 use utoipa::ToSchema;
 
-pub use self::compat::{ConfigHead, Node};
 use crate::named::{PlanName, Slug};
 
 /// A data node, as the control plane knows it.
@@ -46,6 +43,30 @@ pub struct NodeStatus {
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schema(nullable = false)]
     pub resources: Option<NodeResources>,
+}
+
+impl NodeStatus {
+    /// A node that has reported nothing yet.
+    pub const fn new(
+        id: String,
+        incarnation: u64,
+        live: bool,
+        last_seen_at: OffsetDateTime,
+    ) -> Self {
+        Self {
+            id,
+            incarnation,
+            applied_revision: None,
+            problem: None,
+            cluster: None,
+            server_key_fingerprints: Vec::new(),
+            push_key_fingerprints: Vec::new(),
+            gone: false,
+            live,
+            last_seen_at,
+            resources: None,
+        }
+    }
 }
 
 /// What a node uses of its machine. A field is missing if the node cannot measure it.
@@ -102,6 +123,18 @@ pub struct ConfigStatus {
     /// allowed it, and nothing was changed since.
     #[serde(default)]
     pub empty_allowed: bool,
+}
+
+impl ConfigStatus {
+    /// A head at which an empty configuration is not allowed.
+    pub const fn new(timeline: String, revision: u64, oldest_change: Option<u64>) -> Self {
+        Self {
+            timeline,
+            revision,
+            oldest_change,
+            empty_allowed: false,
+        }
+    }
 }
 
 /// Valid secrets that were created before a moment.

@@ -1,13 +1,10 @@
 //! Policies: what the devices of a credential may do with topics.
 
-mod compat;
-
-use serde::de::{DeserializeOwned, IntoDeserializer, value};
+use serde::de::{IntoDeserializer, value};
 use serde::{Deserialize, Deserializer, Serialize};
 use tessera_tenancy::{Action, Effect, Statement};
 use utoipa::ToSchema;
 
-pub use self::compat::{Policy, PolicyAction, PolicyStatement};
 use crate::named::TopicFilter;
 
 /// What a statement does.
@@ -145,15 +142,13 @@ impl From<Statement> for PolicyRule {
     }
 }
 
-/// The actions of a list that this type has. A newer server may send others. The server itself refuses them by its
+/// The actions of a list that this version knows. A newer server may send others. The server itself refuses them by its
 /// document.
-fn known_actions<'de, T: DeserializeOwned, D: Deserializer<'de>>(
-    from: D,
-) -> Result<Vec<T>, D::Error> {
+fn known_actions<'de, D: Deserializer<'de>>(from: D) -> Result<Vec<DeviceAction>, D::Error> {
     let words = Vec::<String>::deserialize(from)?.into_iter();
     let known = words.filter_map(|word| {
         let word: value::StringDeserializer<value::Error> = word.into_deserializer();
-        T::deserialize(word).ok()
+        DeviceAction::deserialize(word).ok()
     });
     Ok(known.collect())
 }
@@ -181,15 +176,11 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_released_policy_is_read_whatever_actions_there_are() {
+    fn a_policy_is_read_whatever_actions_there_are() {
         let text = r#"{"statements":[
             {"effect":"allow","actions":["publish","will"],"topics":["a"]},
             {"effect":"deny","actions":["connect"],"topics":[]},
             {"effect":"deny","actions":["fly"],"topics":["a"]}]}"#;
-        let released: Policy = serde_json::from_str(text).unwrap();
-        let actions = released.statements.iter().map(|one| one.actions.as_slice());
-        let expected: [&[PolicyAction]; 3] = [&[PolicyAction::Publish], &[], &[]];
-        assert_eq!(actions.collect::<Vec<_>>(), expected);
         let rules: PolicyRules = serde_json::from_str(text).unwrap();
         let actions = rules.statements.iter().map(|one| one.actions.as_slice());
         let expected: [&[DeviceAction]; 3] = [

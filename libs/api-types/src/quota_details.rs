@@ -1,8 +1,6 @@
 //! Quotas with their usage, overrides, and versions of plans. A tenant's limit is its override if it has one, and otherwise
 //! that of its plan, unless a cap is lower.
 
-mod compat;
-
 use std::collections::BTreeMap;
 
 use serde::{Deserialize, Serialize};
@@ -10,7 +8,6 @@ use tessera_tenancy::{PlanSlug, TenantSlug};
 use time::OffsetDateTime;
 use utoipa::ToSchema;
 
-pub use self::compat::PlanChange;
 use crate::named::{QuotaOverrides, QuotaOverridesPatch, Reason};
 use crate::page::Applied;
 use crate::prices::Prices;
@@ -38,6 +35,27 @@ pub struct TenantQuotas {
     /// After a write with `?wait=applied`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub applied: Option<Applied>,
+}
+
+impl TenantQuotas {
+    /// The quotas of a tenant that has dropped no message.
+    pub const fn new(
+        data: Vec<QuotaDetails>,
+        plan: PlanSlug,
+        plan_version: u64,
+        revision: u64,
+        config_revision: u64,
+    ) -> Self {
+        Self {
+            data,
+            dropped: BTreeMap::new(),
+            plan,
+            plan_version,
+            revision,
+            config_revision,
+            applied: None,
+        }
+    }
 }
 
 /// One quota of a tenant.
@@ -86,6 +104,37 @@ pub struct QuotaDetails {
     /// When a node last reported a change of these figures.
     #[serde(default, with = "time::serde::rfc3339::option")]
     pub reported_at: Option<OffsetDateTime>,
+}
+
+impl QuotaDetails {
+    /// An unlimited quota of a plan, without usage.
+    pub const fn new(
+        name: String,
+        unit: String,
+        scope: String,
+        at_limit: AtLimit,
+        description: String,
+    ) -> Self {
+        Self {
+            name,
+            limit: None,
+            unit,
+            scope,
+            source: QuotaSource::Plan,
+            capped: false,
+            uncapped_limit: None,
+            plan_limit: None,
+            reason: None,
+            at_limit,
+            description,
+            observe: false,
+            ends_at: None,
+            usage: None,
+            peak: None,
+            exceeded: None,
+            reported_at: None,
+        }
+    }
 }
 
 /// A quota of which a tenant uses 80 percent or more.
@@ -170,6 +219,18 @@ pub struct PlanVersion {
     pub prices: Option<Prices>,
 }
 
+impl PlanVersion {
+    /// A version without prices.
+    pub const fn new(slug: PlanSlug, version: u64, limits: Vec<PlanLimit>) -> Self {
+        Self {
+            slug,
+            version,
+            limits,
+            prices: None,
+        }
+    }
+}
+
 /// `PUT /v1/platform/tenants/{tenant}/plan-version`
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
@@ -180,7 +241,7 @@ pub struct PlanMove {
     pub version: Option<u16>,
 }
 
-pub(crate) const fn first_version() -> u64 {
+const fn first_version() -> u64 {
     1
 }
 

@@ -83,6 +83,41 @@ pub struct TenantDetails {
     pub applied: Option<Applied>,
 }
 
+impl TenantDetails {
+    /// An active tenant without an organization, and with the default settings.
+    pub fn new(
+        id: TenantId,
+        slug: TenantSlug,
+        plan: PlanSlug,
+        revision: u64,
+        config_revision: u64,
+        created_at: OffsetDateTime,
+        updated_at: OffsetDateTime,
+    ) -> Self {
+        Self {
+            id,
+            slug,
+            status: TenantStatus::Active,
+            suspended_for: None,
+            suspended_by_owner: false,
+            health: None,
+            plan,
+            organization: None,
+            labels: BTreeMap::new(),
+            settings: TenantSettings::default(),
+            template: None,
+            managed_settings: Vec::new(),
+            deletion_protection: false,
+            spread: id.is_spread(),
+            revision,
+            config_revision,
+            created_at,
+            updated_at,
+            applied: None,
+        }
+    }
+}
+
 /// Why a tenant is suspended. More causes may come in v1.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 #[serde(rename_all = "snake_case")]
@@ -244,6 +279,16 @@ pub enum TenantStatus {
     Active,
     /// Devices are refused and disconnected; what it stored is kept.
     Suspended,
+}
+
+impl TenantDefinition {
+    /// A tenant on this plan, without an organization.
+    pub fn new(plan: impl Into<String>) -> Self {
+        Self {
+            plan: plan.into(),
+            ..Self::default()
+        }
+    }
 }
 
 impl TenantChange {

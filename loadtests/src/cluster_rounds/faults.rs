@@ -9,7 +9,7 @@ use std::time::Duration;
 use anyhow::{Context as _, ensure};
 use rustix::process::Signal;
 use serde::Serialize;
-use tessera_sdk::types::MemberState;
+use tessera_sdk::types::{MemberState, MemberStatePut};
 use tessera_tenancy::ClusterLevel;
 use tokio::time::sleep;
 
@@ -156,7 +156,7 @@ impl Round<'_> {
             Fault::OldDisk => self.roll_disk_back().await?,
             Fault::Blackout => self.blackout().await?,
             Fault::RotateKey => {
-                self.machines.api.replace_cluster_key().await?;
+                self.machines.api.api().replace_cluster_key().await?;
                 sleep(LASTS).await;
             }
             Fault::Replace => self.replace().await?,
@@ -221,7 +221,7 @@ impl Round<'_> {
         self.clients.cut_off_for(Duration::ZERO);
         network::cut(&[(one, other), (other, one)]).await?;
         sleep(LASTS).await;
-        let members = self.machines.api.cluster().await?.members;
+        let members = self.machines.api.api().get_cluster().await?.members;
         let relayed = members.iter().filter(|member| !member.relayed.is_empty());
         ensure!(
             relayed.count() >= 2,
@@ -371,7 +371,13 @@ impl Round<'_> {
         Ok(self
             .machines
             .api
-            .set_member_state(&id, MemberState::Removed)
+            .api()
+            .put_member_state(
+                &id,
+                &MemberStatePut {
+                    state: MemberState::Removed,
+                },
+            )
             .await?)
     }
 
@@ -446,7 +452,13 @@ impl Round<'_> {
             let id = self.machines.id(node).await?;
             self.machines
                 .api
-                .set_member_state(&id, MemberState::Leaving)
+                .api()
+                .put_member_state(
+                    &id,
+                    &MemberStatePut {
+                        state: MemberState::Leaving,
+                    },
+                )
                 .await?;
             leaving.push((self.machines.take(node)?, self.machines.disk(node)));
         }

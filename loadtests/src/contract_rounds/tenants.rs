@@ -7,7 +7,7 @@ use anyhow::Context as _;
 use futures_util::future::try_join_all;
 use serde::Deserialize;
 use tessera_sdk::rest::{Client, RetryPolicy, Wait};
-use tessera_sdk::types::{CredentialCreate, NewTenant};
+use tessera_sdk::types::{NewCredential, NewTenant};
 
 use crate::target::Target;
 
@@ -106,16 +106,13 @@ pub(crate) async fn make_with_spread(
 
 async fn make_one(client: &Client, new: &NewTenant, wait: Wait) -> anyhow::Result<Access> {
     client.api().create_tenant(new).await?;
-    let create = CredentialCreate {
-        username: "device".to_owned(),
-        policy: None,
-    };
-    let made = client
-        .tenant(&new.slug)
-        .create_credential(&create, wait)
-        .await?;
+    let call = client
+        .api()
+        .create_credential(&new.slug, &NewCredential::new("device"));
+    let made = call.wait(wait).await?.value;
+    let secret = made.secret.context("the credential has no secret")?;
     Ok(Access {
         username: made.credential.mqtt_username,
-        password: made.secret.expose().to_owned(),
+        password: secret.expose().to_owned(),
     })
 }

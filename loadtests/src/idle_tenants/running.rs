@@ -1,12 +1,11 @@
 //! Adds tenants to a running `tessera dev` through its API, and measures what they cost its node. They stay there.
 
-use std::collections::BTreeMap;
 use std::path::Path;
 
 use anyhow::Context as _;
 use serde::Serialize;
 use tessera_sdk::rest::Wait;
-use tessera_sdk::types::TenantEnsure;
+use tessera_sdk::types::TenantDefinition;
 use tokio::task::JoinSet;
 
 use super::{Idle, IdleOptions};
@@ -48,14 +47,11 @@ impl IdleOptions {
     /// Returns when the nodes have them all.
     async fn create(&self, ready: &Path) -> anyhow::Result<()> {
         let api = tenants::api(ready)?;
-        let ensure = TenantEnsure {
-            plan: self.plan.clone(),
-            organization: Some("demo".to_owned()),
-            labels: BTreeMap::new(),
-        };
+        let mut definition = TenantDefinition::new(&self.plan);
+        definition.organization = Some("demo".to_owned());
         let (count, mut tasks) = (self.tenants, JoinSet::new());
         for first in 0..AT_ONCE {
-            let (api, ensure) = (api.clone(), ensure.clone());
+            let (api, definition) = (api.clone(), definition.clone());
             tasks.spawn(async move {
                 for number in (first..count).step_by(usize::try_from(AT_ONCE)?) {
                     let slug = format!("idle-{}-{number}", std::process::id());
@@ -66,7 +62,10 @@ impl IdleOptions {
                     } else {
                         Wait::Committed
                     };
-                    api.ensure_tenant(&slug, &ensure, wait).await?;
+                    api.api()
+                        .ensure_tenant(&slug, &definition)
+                        .wait(wait)
+                        .await?;
                 }
                 anyhow::Ok(())
             });

@@ -69,7 +69,7 @@ impl ControlPlane {
             name: None,
         };
         let api = tenants::api(&this.ready_file())?;
-        api.create_organization(&organization).await?;
+        api.api().create_organization(&organization).await?;
         Ok(this)
     }
 

@@ -6,7 +6,7 @@
 use std::collections::BTreeMap;
 
 use tessera_sdk::rest::{Client, Wait};
-use tessera_sdk::types::{NewCredential, OrganizationCreate, TenantCreate};
+use tessera_sdk::types::{NewCredential, NewTenant, OrganizationCreate};
 use tokio::task::JoinSet;
 
 use crate::contract_rounds::tenants::Access;
@@ -69,13 +69,10 @@ async fn create_group(client: &Client, group: u32, tenants: u32) -> anyhow::Resu
     create_organization(client, &organization(group * GROUP + 1)).await?;
     let mut devices = Vec::new();
     for number in group * GROUP..tenants.min((group + 1) * GROUP) {
-        let tenant = TenantCreate {
-            slug: slug(number),
-            plan: "pro".to_owned(),
-            organization: Some(organization(number)),
-            labels: BTreeMap::from([("customer".to_owned(), number.to_string())]),
-        };
-        client.create_tenant(&tenant, Wait::Committed).await?;
+        let mut tenant = NewTenant::new(slug(number), "pro");
+        tenant.organization = Some(organization(number));
+        tenant.labels = BTreeMap::from([("customer".to_owned(), number.to_string())]);
+        client.api().create_tenant(&tenant).await?;
         if number % GROUP == group % 2 {
             let created = client
                 .api()
@@ -96,5 +93,9 @@ async fn create_organization(client: &Client, slug: &str) -> anyhow::Result<()> 
         slug: slug.to_owned(),
         name: None,
     };
-    Ok(client.create_organization(&organization).await.map(drop)?)
+    Ok(client
+        .api()
+        .create_organization(&organization)
+        .await
+        .map(drop)?)
 }

@@ -94,10 +94,10 @@ impl Noise {
         }
         let api = api.as_ref().filter(|_| shape == Shape::Rest);
         for api in std::iter::repeat_n(api, CLIENTS).flatten() {
-            let (api, rounds) = (api.clone(), Arc::clone(&rounds));
+            let ((client, tenant), rounds) = (api.clone(), Arc::clone(&rounds));
             runtime.spawn(async move {
                 loop {
-                    drop(api.get().await);
+                    drop(client.api().get_tenant(&tenant).await);
                     rounds.fetch_add(1, Ordering::Relaxed);
                 }
             });

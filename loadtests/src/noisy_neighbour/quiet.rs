@@ -151,8 +151,8 @@ impl Probe {
             Action::Connect => return Ok(Some(Client::connect(&self.user.devices, "new").await?)),
             Action::Store => device.publish_acknowledged(topic, "x").await?,
             Action::Rest => {
-                let api = self.user.api.as_ref().context("there is no REST API")?;
-                api.get().await?;
+                let (client, tenant) = self.user.api.as_ref().context("there is no REST API")?;
+                client.api().get_tenant(tenant).await?;
             }
         }
         Ok(None)

@@ -1,13 +1,12 @@
 //! The tenants of a run. They are created by REST, as customers do it.
 
-use std::collections::BTreeMap;
 use std::path::Path;
 use std::time::Duration;
 
 use serde::Deserialize;
-use tessera_sdk::rest::{self, RetryPolicy, TenantClient, Wait};
+use tessera_sdk::rest::{self, RetryPolicy, Wait};
 use tessera_sdk::types::{
-    ApiKeyCreate, CredentialCreate, QuotaOverride, QuotasPut, Role, TenantEnsure, TenantPatch,
+    NewApiKey, NewCredential, NewOverride, OverridesPut, Role, TenantChange, TenantDefinition,
 };
 use tessera_tenancy::LimitCode;
 
@@ -39,15 +38,15 @@ pub(crate) struct Tenant {
     pub(crate) user: User,
     slug: String,
     /// With the platform's key.
-    managed: TenantClient,
+    platform: rest::Client,
 }
 
 /// Somebody who uses a broker.
 #[derive(Debug, Clone)]
 pub(crate) struct User {
     pub(crate) devices: Target,
-    /// With the tenant's own key. `None`: the broker has no REST API.
-    pub(super) api: Option<TenantClient>,
+    /// A client with the tenant's own key, and the tenant's slug. `None`: the broker has no REST API.
+    pub(super) api: Option<(rest::Client, String)>,
     /// With the login of `devices`. `None`: the broker takes no messages over HTTP.
     pub(crate) http: Option<HttpTarget>,
 }
@@ -73,11 +72,9 @@ impl User {
 
 impl Tenant {
     pub(crate) async fn switch_on_event_log(&self) -> anyhow::Result<()> {
-        let patch = TenantPatch {
-            settings: Some([("event_log".to_owned(), Some("on".to_owned()))].into()),
-            ..TenantPatch::default()
-        };
-        self.managed.update(&patch, None, Wait::Applied).await?;
+        let change = TenantChange::default().with_setting("event_log", "on");
+        let call = self.platform.api().patch_tenant(&self.slug, &change);
+        call.wait(Wait::Applied).await?;
         Ok(())
     }
 }
@@ -114,18 +111,14 @@ impl Installation {
 
     pub(crate) async fn create_tenant(&self, name: &str, plan: &str) -> anyhow::Result<Tenant> {
         let slug = format!("{name}-{}", std::process::id());
-        let ensure = TenantEnsure {
-            plan: plan.to_owned(),
-            organization: None,
-            labels: BTreeMap::new(),
-        };
-        self.platform
-            .ensure_tenant(&slug, &ensure, Wait::Committed)
+        let platform = self.platform.clone();
+        platform
+            .api()
+            .ensure_tenant(&slug, &TenantDefinition::new(plan))
             .await?;
-        let managed = self.platform.tenant(&slug);
-        let devices = self.devices(&managed).await?;
+        let devices = self.devices(&slug).await?;
         let user = User {
-            api: Some(self.viewer(&managed).await?.tenant(&slug)),
+            api: Some((self.viewer(&slug).await?, slug.clone())),
             http: self
                 .http_url
                 .as_deref()
@@ -135,53 +128,52 @@ impl Installation {
         Ok(Tenant {
             user,
             slug,
-            managed,
+            platform,
         })
     }
 
     pub(super) async fn allow_largest_packets(&self, tenant: &Tenant) -> anyhow::Result<()> {
         let row = LimitCode::PacketBytesMax.row();
         let limit = Some(row.value_max);
-        let put = QuotasPut {
-            quotas: [(row.name.to_owned(), QuotaOverride { limit })].into(),
+        let put = OverridesPut {
+            quotas: [(row.name.to_owned(), NewOverride::new(limit))].into(),
             reason: None,
         };
-        let etag = tenant.managed.quotas().await?.etag;
-        self.platform
-            .put_quotas(&tenant.slug, &put, &etag, Wait::Applied)
+        let api = self.platform.api();
+        let etag = api.get_quotas(&tenant.slug).await?.etag;
+        api.put_quotas(&tenant.slug, &etag, &put)
+            .wait(Wait::Applied)
             .await?;
         Ok(())
     }
 
     pub(crate) async fn delete_tenant(&self, tenant: Tenant) -> anyhow::Result<()> {
-        if let Some(operation) = tenant.managed.begin_delete(Wait::Applied).await?.operation {
+        let call = self.platform.api().delete_tenant(&tenant.slug);
+        if let Some(operation) = call.wait(Wait::Applied).with_operation().await?.operation {
             let platform = &self.platform;
             platform.finished_operation(operation, DELETION_MAX).await?;
         }
         Ok(())
     }
 
-    async fn viewer(&self, tenant: &TenantClient) -> anyhow::Result<rest::Client> {
-        let key = ApiKeyCreate {
-            name: "load".to_owned(),
-            role: Role::TenantViewer,
-        };
-        let key = tenant.create_api_key(&key).await?;
+    async fn viewer(&self, tenant: &str) -> anyhow::Result<rest::Client> {
+        let key = NewApiKey::new("load", Role::TenantViewer);
+        let key = self.platform.api().create_api_key(tenant, &key).await?;
         let client = rest::Client::builder(self.platform.address())
             .retry(RetryPolicy::QUICK)
             .api_key(key.secret.expose());
         Ok(client.build()?)
     }
 
-    async fn devices(&self, tenant: &TenantClient) -> anyhow::Result<Target> {
-        let credential = CredentialCreate {
-            username: "device".to_owned(),
-            policy: None,
-        };
-        let made = tenant.create_credential(&credential, Wait::Applied).await?;
+    async fn devices(&self, tenant: &str) -> anyhow::Result<Target> {
+        let call = self
+            .platform
+            .api()
+            .create_credential(tenant, &NewCredential::new("device"));
+        let made = call.wait(Wait::Applied).await?.value;
         Ok(Target {
             username: Some(made.credential.mqtt_username),
-            password: Some(made.secret.expose().to_owned()),
+            password: made.secret.map(|secret| secret.expose().to_owned()),
             ..self.broker.clone()
         })
     }

@@ -10,10 +10,10 @@ use std::path::Path;
 use std::time::Duration;
 
 use tessera_api_types::{
-    ApiKeyCreate, Credential, CredentialCreate, ErrorCode, OrganizationCreate, Role, Secret,
-    TenantEnsure,
+    CredentialDetails, ErrorCode, NewApiKey, NewCredential, OrganizationCreate, Role, Secret,
+    TenantDefinition,
 };
-use tessera_sdk::rest::{Client, Error, TenantClient, Wait};
+use tessera_sdk::rest::{Api, Client, Error};
 use tessera_tenancy::{GeneratedSecret, KeyId, SecretKind};
 use tokio::time::{Instant, sleep};
 
@@ -65,6 +65,8 @@ pub(crate) enum SeedError {
     },
     #[error("the API did not show the link of the user's invitation")]
     NoLink,
+    #[error("the API did not show the secret of a new credential")]
+    NoSecret,
     #[error("no node has applied configuration revision {revision} after {} s", APPLY_TIMEOUT.as_secs())]
     NotApplied { revision: u64 },
 }
@@ -74,7 +76,7 @@ impl SeedError {
     pub(crate) fn is_unauthenticated(&self) -> bool {
         match self {
             Self::Api { source, .. } => source.code() == Some(ErrorCode::Unauthenticated),
-            Self::Write { .. } | Self::NoLink | Self::NotApplied { .. } => false,
+            Self::Write { .. } | Self::NoLink | Self::NoSecret | Self::NotApplied { .. } => false,
         }
     }
 }
@@ -130,7 +132,8 @@ pub(crate) async fn until_applied(
     let deadline = Instant::now() + APPLY_TIMEOUT;
     loop {
         let nodes = client
-            .nodes()
+            .api()
+            .list_nodes()
             .collect(NODES_MAX)
             .await
             .map_err(api("reading the nodes"))?;
@@ -153,12 +156,13 @@ async fn ensure_organization(client: &Client) -> Result<(), SeedError> {
         slug: ORGANIZATION.to_owned(),
         name: None,
     };
-    match client.organization(ORGANIZATION).await {
+    match client.api().get_organization(ORGANIZATION).await {
         Ok(_) => return Ok(()),
         Err(error) if error.code() == Some(ErrorCode::NotFound) => {}
         Err(error) => return Err(api("reading the organization")(error)),
     }
     client
+        .api()
         .create_organization(&create)
         .await
         .map_err(api("creating the organization"))?;
@@ -172,26 +176,24 @@ async fn seed_tenant(
     path: &Path,
 ) -> Result<u64, SeedError> {
     let seed = &TENANTS[at];
-    let ensure = TenantEnsure {
-        plan: seed.plan.to_owned(),
-        organization: Some(ORGANIZATION.to_owned()),
-        labels: std::collections::BTreeMap::new(),
-    };
+    let mut definition = TenantDefinition::new(seed.plan);
+    definition.organization = Some(ORGANIZATION.to_owned());
     let tenant = client
-        .ensure_tenant(seed.slug, &ensure, Wait::Committed)
+        .api()
+        .ensure_tenant(seed.slug, &definition)
         .await
         .map_err(api(format!("creating tenant {}", seed.slug)))?;
     context.tenants[at].plan = tenant.plan.to_string();
     let mut newest = tenant.config_revision;
-    let rest = client.tenant(seed.slug);
+    let rest = client.api();
     for (position, device) in seed.devices.iter().enumerate() {
         let known = context.tenants[at].login(Some(device));
-        let found = credential(&rest, device).await?;
+        let found = credential(rest, seed.slug, device).await?;
         let step = credential_step(known, found.as_ref());
         let (login, revision) = match step {
             CredentialStep::Keep { login, revision } => (login, revision),
             CredentialStep::Create => {
-                create_credential_secret(&rest, device, found.as_ref()).await?
+                create_credential_secret(rest, seed.slug, device, found.as_ref()).await?
             }
         };
         newest = newest.max(revision);
@@ -202,14 +204,18 @@ async fn seed_tenant(
     }
     if seed.has_api_key {
         let known = context.tenants[at].api_key.take();
-        context.tenants[at].api_key = Some(ensure_api_key(&rest, known).await?);
+        context.tenants[at].api_key = Some(ensure_api_key(rest, seed.slug, known).await?);
         save(context, path)?;
     }
     Ok(newest)
 }
 
-async fn credential(tenant: &TenantClient, device: &str) -> Result<Option<Credential>, SeedError> {
-    let found = if_found(tenant.credential(device).await);
+async fn credential(
+    rest: Api<'_>,
+    tenant: &str,
+    device: &str,
+) -> Result<Option<CredentialDetails>, SeedError> {
+    let found = if_found(rest.get_credential(tenant, device).await);
     let found = found.map_err(api(format!("reading credential {device}")))?;
     Ok(found.map(|found| found.value))
 }
@@ -222,7 +228,7 @@ enum CredentialStep {
     Create,
 }
 
-fn credential_step(known: Option<&Login>, found: Option<&Credential>) -> CredentialStep {
+fn credential_step(known: Option<&Login>, found: Option<&CredentialDetails>) -> CredentialStep {
     match (known, found) {
         (Some(login), Some(found)) if is_secret_of(&login.password, found) => {
             CredentialStep::Keep {
@@ -234,7 +240,7 @@ fn credential_step(known: Option<&Login>, found: Option<&Credential>) -> Credent
     }
 }
 
-fn is_secret_of(secret: &Secret, credential: &Credential) -> bool {
+fn is_secret_of(secret: &Secret, credential: &CredentialDetails) -> bool {
     let key_id = key_id(SecretKind::Device, secret);
     credential
         .secrets
@@ -249,38 +255,37 @@ pub(super) fn key_id(kind: SecretKind, secret: &Secret) -> Option<KeyId> {
 }
 
 async fn create_credential_secret(
-    tenant: &TenantClient,
+    rest: Api<'_>,
+    tenant: &str,
     device: &str,
-    found: Option<&Credential>,
+    found: Option<&CredentialDetails>,
 ) -> Result<(Login, u64), SeedError> {
     let doing = api(format!("creating credential {device}"));
     let made = match found {
-        Some(found) => {
-            tenant
-                .rotate_credential(&found.id.to_string(), Wait::Committed)
+        Some(found) => rest.rotate_credential(tenant, &found.id.to_string()).await,
+        None => {
+            rest.create_credential(tenant, &NewCredential::new(device))
                 .await
         }
-        None => {
-            let create = CredentialCreate {
-                username: device.to_owned(),
-                policy: None,
-            };
-            tenant.create_credential(&create, Wait::Committed).await
-        }
     }
-    .map_err(doing)?;
+    .map_err(doing)?
+    .value;
     let login = Login {
         username: made.credential.mqtt_username,
-        password: made.secret,
+        password: made.secret.ok_or(SeedError::NoSecret)?,
     };
     Ok((login, made.credential.config_revision))
 }
 
-async fn ensure_api_key(tenant: &TenantClient, known: Option<Secret>) -> Result<Secret, SeedError> {
+async fn ensure_api_key(
+    rest: Api<'_>,
+    tenant: &str,
+    known: Option<Secret>,
+) -> Result<Secret, SeedError> {
     let known_id = known
         .as_ref()
         .and_then(|known| key_id(SecretKind::ApiKey, known));
-    let mut keys = tenant.api_keys();
+    let mut keys = rest.list_api_keys(tenant);
     let mut lost = Vec::new();
     // The keys are read page by page, because the tenant may have many others.
     while let Some(key) = keys
@@ -296,20 +301,15 @@ async fn ensure_api_key(tenant: &TenantClient, known: Option<Secret>) -> Result<
     }
     for lost in lost {
         let doing = api("deleting an API key whose secret is lost");
-        tenant
-            .delete_api_key(&lost.id.to_string())
+        rest.delete_api_key(tenant, &lost.id.to_string())
             .await
             .map_err(doing)?;
     }
-    let create = ApiKeyCreate {
-        name: API_KEY_NAME.to_owned(),
-        role: Role::TenantAdmin,
-    };
-    let made = tenant
-        .create_api_key(&create)
+    let made = rest
+        .create_api_key(tenant, &NewApiKey::new(API_KEY_NAME, Role::TenantAdmin))
         .await
         .map_err(api("creating the tenant's API key"))?;
-    Ok(made.secret)
+    Ok(made.value.secret)
 }
 
 fn save(context: &Context, path: &Path) -> Result<(), SeedError> {
@@ -332,7 +332,7 @@ mod tests {
         Secret::new(secret.expose().to_owned())
     }
 
-    fn credential(secrets: &[&Secret]) -> Credential {
+    fn credential(secrets: &[&Secret]) -> CredentialDetails {
         let then: serde_json::Value = "2026-01-01T00:00:00Z".into();
         let live = secrets.iter().map(|secret| {
             let key_id = key_id(SecretKind::Device, secret).unwrap();
@@ -377,7 +377,7 @@ mod tests {
             assert_eq!(&credential_step(known, found.as_ref()), step);
         }
         let damaged = login(Secret::new("tsd_x".into()));
-        let found: Credential = credential(&[&ours]);
+        let found: CredentialDetails = credential(&[&ours]);
         assert_eq!(
             credential_step(Some(&damaged), Some(&found)),
             CredentialStep::Create

@@ -15,7 +15,7 @@
 //!
 //! # Decisions
 //! - `tenant-sdk/generate` writes the methods of [`rest::Api`] for all operations. A generated method can take a new parameter,
-//!   and one that was written by hand cannot. Those stay in `rest::compat` for released programs, and get no additions.
+//!   and one that was written by hand cannot.
 //! - What all SDKs must do alike is in `tenant-sdk/scenarios`, which the test `scenarios` runs.
 //! - The MQTT client does not reconnect by itself: who lost what in between is the caller's to say.
 //! - TLS is the feature `tls`, which is on by default. The system's authorities are trusted, or only those that

@@ -15,7 +15,6 @@
 mod api;
 mod call;
 mod client;
-mod compat;
 mod download;
 mod error;
 mod event_stream;
@@ -34,7 +33,6 @@ mod versioned;
 pub use api::Api;
 pub use call::{Call, TakesIdempotencyKey, TakesIfMatch, TakesIfNoneMatch, TakesWait};
 pub use client::{Client, ClientBuilder};
-pub use compat::{Objects, TenantClient, TenantObject};
 pub use download::Download;
 pub use error::{ApiError, Error};
 pub use event_stream::{EventStream, Resumable};

@@ -5,7 +5,7 @@ use std::fs;
 
 use rumqttc::QoS;
 use serde_json::json;
-use tessera_sdk::rest::{Client, Wait};
+use tessera_api_types::TenantDefinition;
 
 use super::operator::{Operator, retained};
 use super::s3::S3;
@@ -19,17 +19,13 @@ const S3_PLACE: &str = "s3://backups/all --s3-endpoint https://s3.example.com";
 
 /// Returns their slugs in the order of their ids, in which they are packed.
 async fn create_tenants(dev: &Dev) -> Vec<String> {
-    let field = |name: &str| dev.ready[name].as_str().unwrap();
-    let api = Client::builder(field("api_url")).api_key(field("platform_api_key"));
-    let (api, plan) = (api.build().unwrap(), json!({"plan": "free"}));
-    let ensure = serde_json::from_value(plan).unwrap();
+    let (rest, definition) = (dev.rest(), TenantDefinition::new("free"));
+    let api = rest.api();
     for number in 0..TENANTS {
         let slug = format!("small-{number:03}");
-        api.ensure_tenant(&slug, &ensure, Wait::Committed)
-            .await
-            .unwrap();
+        api.ensure_tenant(&slug, &definition).await.unwrap();
     }
-    let mut tenants = api.tenants().collect(usize::MAX).await.unwrap();
+    let mut tenants = api.list_tenants().collect(usize::MAX).await.unwrap();
     tenants.sort_by_key(|tenant| tenant.id);
     let slugs = tenants.into_iter().map(|tenant| tenant.slug.to_string());
     slugs.filter(|slug| slug.starts_with("small-")).collect()

@@ -99,9 +99,10 @@ async fn add_a_node_without_the_control_plane(operator: &mut Operator) {
 }
 
 async fn revoke(operator: &Operator, tenant: &str) {
-    let tenant = operator.installation.rest().tenant(tenant);
-    tenant
-        .delete_credential("device", Wait::Applied)
+    let rest = operator.installation.rest();
+    rest.api()
+        .delete_credential(tenant, "device")
+        .wait(Wait::Applied)
         .await
         .unwrap();
 }

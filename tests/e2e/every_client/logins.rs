@@ -6,11 +6,11 @@ use std::time::{Duration, SystemTime, UNIX_EPOCH};
 
 use jsonwebtoken::{EncodingKey, Header, encode};
 use rcgen::{CertificateParams, KeyPair};
-use serde_json::{Value, json};
-use tessera_api_types::{NewCredential, Secret, TokenIssuerPut};
-use tessera_sdk::rest::{Client, TenantClient, Wait};
+use serde_json::json;
+use tessera_api_types::{CreatedCredential, NewCredential, Secret, TokenIssuerPut};
+use tessera_sdk::rest::{Api, Wait};
 
-use crate::dev::Sandbox;
+use crate::dev::{Dev, Sandbox};
 
 /// A kind of credential.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -42,15 +42,14 @@ pub(super) struct Proofs {
 
 impl Proofs {
     /// Creates a credential of each kind.
-    pub(super) async fn create(sandbox: &Sandbox, ready: &Value) -> Self {
-        let text = |member: &str| ready[member].as_str().unwrap().to_owned();
-        let rest = Client::builder(text("api_url")).api_key(text("platform_api_key"));
-        let tenant = rest.build().unwrap().tenant(text("tenant"));
+    pub(super) async fn create(sandbox: &Sandbox, dev: &Dev) -> Self {
+        let (rest, tenant) = (dev.rest(), dev.ready["tenant"].as_str().unwrap());
+        let api = rest.api();
         Self {
-            secret: with_secret(&tenant).await,
-            password: with_password(&tenant).await,
-            token: with_token(&tenant).await,
-            certificate: with_certificate(&tenant, sandbox).await,
+            secret: with_secret(api, tenant).await,
+            password: with_password(api, tenant).await,
+            token: with_token(api, tenant).await,
+            certificate: with_certificate(api, tenant, sandbox).await,
         }
     }
 
@@ -65,9 +64,14 @@ impl Proofs {
     }
 }
 
-async fn with_secret(tenant: &TenantClient) -> Proof {
+async fn create(api: Api<'_>, tenant: &str, new: &NewCredential) -> CreatedCredential {
+    let call = api.create_credential(tenant, new).wait(Wait::Applied);
+    call.await.unwrap().value
+}
+
+async fn with_secret(api: Api<'_>, tenant: &str) -> Proof {
     let new = NewCredential::new("with-secret");
-    let made = tenant.add_credential(&new, Wait::Applied).await.unwrap();
+    let made = create(api, tenant, &new).await;
     Proof {
         username: made.credential.mqtt_username,
         password: made.secret.unwrap().expose().to_owned(),
@@ -75,11 +79,11 @@ async fn with_secret(tenant: &TenantClient) -> Proof {
     }
 }
 
-async fn with_password(tenant: &TenantClient) -> Proof {
+async fn with_password(api: Api<'_>, tenant: &str) -> Proof {
     let password = "correct horse battery staple";
     let mut new = NewCredential::new("with-password");
     new.password = Some(Secret::new(password.to_owned()));
-    let made = tenant.add_credential(&new, Wait::Applied).await.unwrap();
+    let made = create(api, tenant, &new).await;
     Proof {
         username: made.credential.mqtt_username,
         password: password.to_owned(),
@@ -88,7 +92,7 @@ async fn with_password(tenant: &TenantClient) -> Proof {
 }
 
 /// Registers an issuer, and issues a token that is valid for an hour.
-async fn with_token(tenant: &TenantClient) -> Proof {
+async fn with_token(api: Api<'_>, tenant: &str) -> Proof {
     let (issuer, name) = ("https://login.example.com", "with-token");
     let key = EncodingKey::from_secret(&[7; 32]).unwrap();
     let mut put = TokenIssuerPut::default();
@@ -98,9 +102,8 @@ async fn with_token(tenant: &TenantClient) -> Proof {
     put.keys = Some(json!({ "keys": [{ "kty": "oct", "k": k }] }));
     put.algorithms = serde_json::from_value(json!(["HS256"])).unwrap();
     "sub".clone_into(&mut put.username_claim);
-    let issuers = tenant.token_issuers();
-    issuers
-        .put("main", &put, None, Wait::Applied)
+    api.put_token_issuer(tenant, "main", &put)
+        .wait(Wait::Applied)
         .await
         .unwrap();
     let ends_at = SystemTime::now() + Duration::from_secs(3_600);
@@ -114,7 +117,7 @@ async fn with_token(tenant: &TenantClient) -> Proof {
 }
 
 /// A self-signed certificate, which the credential accepts by its fingerprint.
-async fn with_certificate(tenant: &TenantClient, sandbox: &Sandbox) -> Proof {
+async fn with_certificate(api: Api<'_>, tenant: &str, sandbox: &Sandbox) -> Proof {
     let key = KeyPair::generate().unwrap();
     let certificate = CertificateParams::default().self_signed(&key).unwrap();
     let files = [sandbox.path("device.pem"), sandbox.path("device.key")];
@@ -122,7 +125,7 @@ async fn with_certificate(tenant: &TenantClient, sandbox: &Sandbox) -> Proof {
     fs::write(&files[1], key.serialize_pem()).unwrap();
     let mut new = NewCredential::new("with-certificate");
     new.certificates = vec![certificate.pem()];
-    let made = tenant.add_credential(&new, Wait::Applied).await.unwrap();
+    let made = create(api, tenant, &new).await;
     Proof {
         username: made.credential.mqtt_username,
         password: String::new(),

@@ -1,10 +1,9 @@
 //! The tenant of one case.
 
-use std::collections::BTreeMap;
 use std::time::Duration;
 
 use tessera_api_types::{
-    Applied, CredentialCreate, ErrorCode, QuotaOverride, QuotasPatch, TenantEnsure, TenantPatch,
+    Applied, ErrorCode, NewCredential, NewOverride, OverridesPatch, TenantChange, TenantDefinition,
 };
 use tessera_mqtt::{ClientId, Connect, Password, ProtocolVersion};
 use tessera_sdk::rest::{Client, Wait};
@@ -17,7 +16,7 @@ use crate::dev::{Dev, TIMEOUT};
 const ASK_EVERY: Duration = Duration::from_millis(500);
 
 pub(super) struct Product {
-    api: Client,
+    rest: Client,
     ports: Vec<u16>,
 }
 
@@ -32,10 +31,8 @@ pub(super) struct Tenant<'a> {
 
 impl Product {
     pub(super) fn of(dev: &Dev) -> Self {
-        let member = |name: &str| dev.ready[name].as_str().unwrap();
-        let api = Client::builder(member("api_url")).api_key(member("platform_api_key"));
         Self {
-            api: api.build().unwrap(),
+            rest: dev.rest(),
             ports: logins(dev).iter().map(|login| login.port).collect(),
         }
     }
@@ -49,31 +46,18 @@ impl Product {
         let slug = format!("{name}-{version:?}")
             .replace('_', "-")
             .to_lowercase();
-        let ensure = TenantEnsure {
-            plan: "dev".into(),
-            organization: None,
-            labels: BTreeMap::new(),
-        };
-        self.api
-            .ensure_tenant(&slug, &ensure, Wait::Committed)
+        let api = self.rest.api();
+        api.ensure_tenant(&slug, &TenantDefinition::new("dev"))
             .await
             .unwrap();
-        let create = CredentialCreate {
-            username: "device".into(),
-            policy: None,
-        };
-        let made = self
-            .api
-            .tenant(&slug)
-            .create_credential(&create, Wait::Committed)
-            .await
-            .unwrap();
+        let made = api.create_credential(&slug, &NewCredential::new("device"));
+        let secret = made.await.unwrap().value.secret.unwrap();
         Tenant {
             product: self,
             name,
             version,
             slug,
-            password: made.secret.expose().to_owned(),
+            password: secret.expose().to_owned(),
         }
     }
 
@@ -89,16 +73,16 @@ impl Product {
 impl Tenant<'_> {
     /// Overrides the limit, or removes the override. Returns when all nodes have applied that.
     pub(super) async fn limit(&self, value: Option<u64>) {
-        let to = value.map(|_| QuotaOverride { limit: value });
-        let patch = QuotasPatch {
+        let to = value.map(|_| NewOverride::new(value));
+        let patch = OverridesPatch {
             quotas: [(self.name.to_owned(), to)].into(),
             reason: None,
         };
         self.until(async || {
-            let changed = self
-                .product
-                .api
-                .patch_quotas(&self.slug, &patch, "*", Wait::Applied);
+            let api = self.product.rest.api();
+            let changed = api
+                .patch_quotas(&self.slug, "*", &patch)
+                .wait(Wait::Applied);
             self.product
                 .is_everywhere(changed.await.map(|changed| changed.applied))
         })
@@ -108,14 +92,11 @@ impl Tenant<'_> {
     /// The same for a setting.
     pub(super) async fn set(&self, name: &str, word: Option<&str>) {
         let settings = [(name.to_owned(), word.map(str::to_owned))];
-        let patch = TenantPatch {
-            plan: None,
-            labels: None,
-            settings: Some(settings.into()),
-        };
-        let tenant = self.product.api.tenant(&self.slug);
+        let mut change = TenantChange::default();
+        change.settings = Some(settings.into());
+        let api = self.product.rest.api();
         self.until(async || {
-            let changed = tenant.update(&patch, None, Wait::Applied);
+            let changed = api.patch_tenant(&self.slug, &change).wait(Wait::Applied);
             self.product
                 .is_everywhere(changed.await.map(|changed| changed.applied))
         })
@@ -124,9 +105,9 @@ impl Tenant<'_> {
 
     /// Returns when REST shows that the limit was exceeded.
     pub(super) async fn until_exceeded(&self) {
-        let tenant = self.product.api.tenant(&self.slug);
+        let api = self.product.rest.api();
         self.until(async || {
-            let quotas = tenant.quota_details().await.unwrap();
+            let quotas = api.get_quotas(&self.slug).await.unwrap();
             quotas
                 .data
                 .iter()

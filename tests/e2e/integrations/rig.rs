@@ -38,10 +38,7 @@ impl Rig {
         let context = Context::read(&sandbox.data().join("dev.json"))
             .unwrap()
             .unwrap();
-        let rest = Client::builder(&context.api_url)
-            .api_key(context.platform_api_key.expose())
-            .build()
-            .unwrap();
+        let rest = dev.rest();
         Self {
             dev,
             sandbox,

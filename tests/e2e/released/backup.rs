@@ -3,7 +3,6 @@
 use std::fs;
 
 use serde_json::Value;
-use tessera_sdk::rest::Client;
 
 use super::customers::assert_spread_tenant_has;
 use super::devices::{Server, assert_all_resume};
@@ -59,13 +58,8 @@ async fn backups_of_the_fifth_release_are_restored_and_its_names_are_kept() {
     let sandbox = Sandbox::new();
     let first = [("north", "all"), ("south", "all")];
     let mut dev = restore_with_works(FIFTH, &sandbox, &first).await;
-    assert_restored_tenants_are_whole(&platform_client(&dev), sandbox.mqtt_port).await;
+    assert_restored_tenants_are_whole(&dev.rest(), sandbox.mqtt_port).await;
     dev.stop().await;
-}
-
-fn platform_client(dev: &Dev) -> Client {
-    let [url, key] = ["api_url", "platform_api_key"].map(|name| dev.ready[name].as_str().unwrap());
-    Client::builder(url).api_key(key).build().unwrap()
 }
 
 /// Restores `first`, and then what every release from the fourth on has. The backup `works` is encrypted, and has integrations.
@@ -80,7 +74,7 @@ async fn restore_with_works(release: Release, sandbox: &Sandbox, first: &[(&str,
     let (backup, identity) = (backup.display(), identity.display());
     let restore = format!("restore tenant works --from {backup} --identity {identity} --yes");
     run(sandbox, &restore).await;
-    assert_restored_integration_goes_on(release, platform_client(&dev)).await;
+    assert_restored_integration_goes_on(release, dev.rest()).await;
     dev
 }
 

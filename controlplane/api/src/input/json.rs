@@ -160,7 +160,7 @@ fn code_of(detail: &str) -> &'static str {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use tessera_api_types::TenantCreate;
+    use tessera_api_types::NewTenant;
 
     fn refused<T: DeserializeOwned + fmt::Debug>(body: &[u8]) -> (u16, String, String) {
         let error = read_json::<T>(body, |_| Vec::new()).unwrap_err();
@@ -191,7 +191,7 @@ mod tests {
             br#"{"slug":NaN}"#,
             deep.as_bytes(),
         ] {
-            let (status, _, code) = refused::<TenantCreate>(body);
+            let (status, _, code) = refused::<NewTenant>(body);
             assert_eq!((status, code.as_str()), (400, "malformed_json"));
         }
     }
@@ -199,7 +199,7 @@ mod tests {
     #[test]
     fn a_byte_order_mark_is_passed_over() {
         let body = b"\xef\xbb\xbf{\"slug\":\"a\",\"plan\":\"free\"}";
-        assert!(read_json::<TenantCreate>(body, |_| Vec::new()).is_ok());
+        assert!(read_json::<NewTenant>(body, |_| Vec::new()).is_ok());
         assert_eq!(parse(b"\xff\xfe7\0").unwrap(), 7);
     }
 
@@ -232,7 +232,7 @@ mod tests {
             ),
             (r#"{"slug":"a","plan":1e999}"#, "", "number_out_of_range"),
         ] {
-            let found = refused::<TenantCreate>(body.as_bytes());
+            let found = refused::<NewTenant>(body.as_bytes());
             assert_eq!(found, (422, pointer.to_owned(), code.to_owned()), "{body}");
         }
     }

@@ -8,7 +8,7 @@ use axum::http::{StatusCode, header};
 use axum::response::{IntoResponse, Json, Response};
 use serde_json::json;
 use tessera_api_types::{
-    ErrorCode, Health, HealthStatus, Whoami, WhoamiDetails, WhoamiOrganization, WhoamiTenant,
+    ErrorCode, Health, HealthStatus, WhoamiDetails, WhoamiOrganization, WhoamiTenant,
 };
 use tessera_domain::{Actor, KeyOwner};
 use tessera_store::{OrganizationRef, TenantRef};
@@ -46,13 +46,8 @@ async fn whoami(read: Read) -> Result<Response, ApiError> {
     let mut tx = read.app.store.begin(read.caller.view()).await?;
     let deleted = || ApiError::unauthenticated("this API key has just been deleted");
     let key = tx.api_key(owner, id).await?.ok_or_else(deleted)?;
-    let mut whoami = WhoamiDetails::from(Whoami {
-        api_key: id,
-        name: key.name,
-        role: shape::role(key.terms.role),
-        scopes: key.terms.scopes_for(owner).names(),
-        tenant: None,
-    });
+    let scopes = key.terms.scopes_for(owner).names();
+    let mut whoami = WhoamiDetails::new(id, key.name, shape::role(key.terms.role), scopes);
     whoami.expires_at = key.terms.expires_at;
     match owner {
         KeyOwner::Platform => {}

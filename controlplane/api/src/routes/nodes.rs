@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::time::{Duration, Instant};
 
 use axum::response::{IntoResponse, Json, Response};
-use tessera_api_types::{Node, NodeStatus, Page};
+use tessera_api_types::{NodeStatus, Page};
 use tessera_domain::Scope;
 use tessera_push::NodeView;
 use tessera_push::nodes::LIVE_FOR;
@@ -90,13 +90,12 @@ fn status_of(view: &NodeView) -> NodeStatus {
 }
 
 fn seen(node: NodeId, incarnation: Incarnation, silent_for: Duration) -> NodeStatus {
-    NodeStatus::from(Node {
-        id: node.to_string(),
-        incarnation: incarnation.0,
-        applied_revision: None,
-        live: silent_for < LIVE_FOR,
-        last_seen_at: OffsetDateTime::now_utc() - silent_for,
-    })
+    NodeStatus::new(
+        node.to_string(),
+        incarnation.0,
+        silent_for < LIVE_FOR,
+        OffsetDateTime::now_utc() - silent_for,
+    )
 }
 
 fn add_profile(status: &mut NodeStatus, row: CheckInRow) {

@@ -2,7 +2,7 @@
 
 use axum::response::{IntoResponse, Json, Response};
 use serde::Deserialize;
-use tessera_api_types::{ConfigHead, ConfigStatus, OlderSecrets};
+use tessera_api_types::{ConfigStatus, OlderSecrets};
 use tessera_domain::Scope;
 use tessera_domain::second_factor::former_fingerprints;
 use tessera_store::ConfigHeadRow;
@@ -93,11 +93,11 @@ async fn count_older_secrets(
 }
 
 fn shown(head: &ConfigHeadRow) -> ConfigStatus {
-    let mut status = ConfigStatus::from(ConfigHead {
-        timeline: head.timeline.to_string(),
-        revision: head.newest.revision.0,
-        oldest_change: head.oldest_change.map(|revision| revision.0),
-    });
+    let mut status = ConfigStatus::new(
+        head.timeline.to_string(),
+        head.newest.revision.0,
+        head.oldest_change.map(|revision| revision.0),
+    );
     status.empty_allowed = head.empty_allowed;
     status
 }

@@ -174,13 +174,13 @@ fn objects_have_names_and_references_lead_somewhere() {
 /// The first example of a schema reads as the type that the schema is of.
 #[test]
 fn examples_of_answers_are_answers() {
-    use tessera_api_types::{Credential, Organization, Problem, Tenant};
+    use tessera_api_types::{CredentialDetails, OrganizationDetails, Problem, TenantDetails};
 
     let document: Value = serde_json::from_str(&tessera_api::document::document_text()).unwrap();
     let example = |name: &str| document["components"]["schemas"][name]["examples"][0].clone();
-    serde_json::from_value::<Tenant>(example("Tenant")).unwrap();
-    serde_json::from_value::<Credential>(example("Credential")).unwrap();
-    serde_json::from_value::<Organization>(example("Organization")).unwrap();
+    serde_json::from_value::<TenantDetails>(example("Tenant")).unwrap();
+    serde_json::from_value::<CredentialDetails>(example("Credential")).unwrap();
+    serde_json::from_value::<OrganizationDetails>(example("Organization")).unwrap();
     serde_json::from_value::<Problem>(example("Problem")).unwrap();
     for name in tessera_api_types::named::NAMES {
         let schema = &document["components"]["schemas"][name];

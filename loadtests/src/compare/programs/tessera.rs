@@ -1,7 +1,6 @@
 //! Tessera: a running `tessera dev`, or one that is started here. The clients belong to tenants without limits, which are
 //! created for this run and deleted at its end.
 
-use std::collections::BTreeMap;
 use std::net::{Ipv4Addr, SocketAddrV4};
 use std::path::{Path, PathBuf};
 use std::time::{Duration, Instant};
@@ -10,7 +9,7 @@ use anyhow::{Context as _, bail, ensure};
 use rustix::process::Signal;
 use serde::Deserialize;
 use tessera_sdk::rest::{Client, RetryPolicy, Wait};
-use tessera_sdk::types::{CredentialCreate, QuotaOverride, QuotasPut, TenantEnsure};
+use tessera_sdk::types::{NewCredential, NewOverride, OverridesPut, TenantDefinition};
 use tessera_tenancy::{LIMITS, LimitRow};
 use tokio::time::sleep;
 
@@ -156,14 +155,17 @@ impl Tessera {
         let slug = tenants.last().context("there is no tenant")?.slug.as_str();
         let largest = |row: &LimitRow| {
             let limit = Some(row.value_max);
-            (row.name.to_owned(), QuotaOverride { limit })
+            (row.name.to_owned(), NewOverride::new(limit))
         };
-        let put = QuotasPut {
+        let put = OverridesPut {
             quotas: LIMITS.iter().map(largest).collect(),
             reason: None,
         };
-        let etag = api.tenant(slug).quotas().await?.etag;
-        api.put_quotas(slug, &put, &etag, Wait::Applied).await?;
+        let etag = api.api().get_quotas(slug).await?.etag;
+        api.api()
+            .put_quotas(slug, &etag, &put)
+            .wait(Wait::Applied)
+            .await?;
         Ok(())
     }
 
@@ -213,8 +215,7 @@ impl Tenants {
 
     async fn delete(self) -> anyhow::Result<()> {
         for tenant in self.tenants {
-            let tenant = self.api.tenant(tenant.slug);
-            tenant.delete(Wait::Committed).await?;
+            self.api.api().delete_tenant(&tenant.slug).await?;
         }
         Ok(())
     }
@@ -282,21 +283,16 @@ fn node_of(ready: &ReadyFile) -> anyhow::Result<u32> {
 
 /// Creates a tenant on the plan without limits, and a credential that may publish and subscribe to everything.
 async fn create_tenant(api: &Client, slug: String, wait: Wait) -> anyhow::Result<Tenant> {
-    let ensure = TenantEnsure {
-        plan: "dev".to_owned(),
-        organization: Some("demo".to_owned()),
-        labels: BTreeMap::new(),
-    };
-    api.ensure_tenant(&slug, &ensure, Wait::Committed).await?;
-    let create = CredentialCreate {
-        username: "device".to_owned(),
-        policy: None,
-    };
-    let tenant = api.tenant(slug.as_str());
-    let created = tenant.create_credential(&create, wait).await?;
+    let mut definition = TenantDefinition::new("dev");
+    definition.organization = Some("demo".to_owned());
+    api.api().ensure_tenant(&slug, &definition).await?;
+    let call = api
+        .api()
+        .create_credential(&slug, &NewCredential::new("device"));
+    let created = call.wait(wait).await?.value;
     let login = Login {
         username: created.credential.mqtt_username,
-        password: Some(created.secret.expose().to_owned()),
+        password: created.secret.map(|secret| secret.expose().to_owned()),
     };
     Ok(Tenant { slug, login })
 }

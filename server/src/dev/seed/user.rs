@@ -117,7 +117,7 @@ async fn exists(platform: &Client, email: &str) -> Result<bool, SeedError> {
 }
 
 async fn lift_limits(platform: &Client) -> Result<(), Error> {
-    let plans = platform.plans().collect(PLANS_MAX).await?;
+    let plans = platform.api().list_plans().collect(PLANS_MAX).await?;
     let mut limits = OrganizationLimitsPut::default();
     (limits.tenants, limits.members) = (Some(None), Some(None));
     limits.plans = Some(plans.iter().map(|plan| plan.slug.to_string()).collect());

@@ -30,6 +30,7 @@ impl Request {
         match method {
             Method::POST => Self::post(path),
             Method::DELETE => Ok(Self::delete(path)),
+            // Without `If-Match` a PUT or a merge patch may be repeated: it sets, it does not add.
             _ => Ok(Self::new(method, path)),
         }
     }
@@ -60,15 +61,6 @@ impl Request {
             request.set(HeaderName::from_static("last-event-id"), id)?;
         }
         Ok(request)
-    }
-
-    pub(crate) fn put(path: PathAndQuery) -> Self {
-        Self::new(Method::PUT, path)
-    }
-
-    pub(crate) fn patch(path: PathAndQuery) -> Self {
-        // Without `If-Match` a merge patch may be repeated: it sets, it does not add.
-        Self::new(Method::PATCH, path)
     }
 
     fn new(method: Method, path: PathAndQuery) -> Self {

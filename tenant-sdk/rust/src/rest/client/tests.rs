@@ -2,11 +2,12 @@
 
 use std::time::Duration;
 
-use tessera_api_types::{ErrorCode, EventWebhookPut, QuotasPatch, TenantCreate, TenantPatch};
+use tessera_api_types::{ErrorCode, EventWebhookPut, NewTenant, OverridesPatch, TenantChange};
 use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _};
 use tokio::net::TcpListener;
 use tokio::task::JoinHandle;
 
+use crate::rest::untyped::UntypedRequest;
 use crate::rest::{Client, Error, RetryPolicy, Wait};
 
 /// Answers one request per connection, in order, and returns the requests as they came.
@@ -69,13 +70,8 @@ const TENANT: &str = r#"{"id":"ten_00000000000000000000000000","slug":"acme","st
     "plan":"free","organization":null,"labels":{},"revision":1,"config_revision":7,
     "created_at":"2026-01-01T00:00:00Z","updated_at":"2026-01-01T00:00:00Z","from_the_future":1}"#;
 
-fn create() -> TenantCreate {
-    TenantCreate {
-        slug: "acme".into(),
-        plan: "free".into(),
-        organization: None,
-        labels: std::collections::BTreeMap::new(),
-    }
+fn create() -> NewTenant {
+    NewTenant::new("acme", "free")
 }
 
 fn header<'r>(request: &'r str, name: &str) -> &'r str {
@@ -92,7 +88,9 @@ async fn a_create_is_repeated_with_the_same_idempotency_key() {
     let created = answer(201, "etag: \"r1\"\r\n", TENANT);
     let (client, served) = serve(vec![unavailable, internal, created]).await;
     let tenant = client
-        .create_tenant(&create(), Wait::Applied)
+        .api()
+        .create_tenant(&create())
+        .wait(Wait::Applied)
         .await
         .unwrap();
     assert_eq!(
@@ -116,10 +114,7 @@ async fn a_create_is_repeated_with_the_same_idempotency_key() {
 #[tokio::test]
 async fn a_refusal_keeps_its_code_detail_and_request_id() {
     let (client, _served) = serve(vec![problem(ErrorCode::SlugTaken, "")]).await;
-    let error = client
-        .create_tenant(&create(), Wait::Committed)
-        .await
-        .unwrap_err();
+    let error = client.api().create_tenant(&create()).await.unwrap_err();
     assert_eq!(error.code(), Some(ErrorCode::SlugTaken));
     assert_eq!(error.status(), Some(409));
     assert_eq!(error.to_string(), "slug_taken: because (request req_1)");
@@ -129,12 +124,13 @@ async fn a_refusal_keeps_its_code_detail_and_request_id() {
 async fn a_conditional_write_sends_its_etag_and_is_not_repeated_blindly() {
     let stale = problem(ErrorCode::StaleRevision, r#","current_etag":"\"r42\"""#);
     let (client, served) = serve(vec![stale]).await;
-    let patch = QuotasPatch {
+    let patch = OverridesPatch {
         quotas: std::collections::BTreeMap::new(),
         reason: None,
     };
     let error = client
-        .patch_quotas("a/b", &patch, "\"r41\"", Wait::Committed)
+        .api()
+        .patch_quotas("a/b", "\"r41\"", &patch)
         .await
         .unwrap_err();
     assert_eq!(error.current_etag(), Some("\"r42\""));
@@ -152,7 +148,8 @@ async fn a_conditional_write_sends_its_etag_and_is_not_repeated_blindly() {
     // One lost answer: whether it was done is not known, so the caller has to look.
     let (client, served) = serve(vec![String::new()]).await;
     let lost = client
-        .patch_quotas("a", &patch, "\"r41\"", Wait::Committed)
+        .api()
+        .patch_quotas("a", "\"r41\"", &patch)
         .await
         .unwrap_err();
     assert!(
@@ -174,16 +171,16 @@ async fn a_write_that_may_have_been_done_is_not_repeated_unless_that_is_harmless
     let codes = [ErrorCode::StoreUnavailable, ErrorCode::NodesUnavailable];
     let answers = codes.iter().cycle().take(4).map(|code| problem(*code, ""));
     let (client, served) = serve(answers.collect()).await;
-    let (tenant, wait) = (client.tenant("a"), Wait::Committed);
-    let (webhooks, put) = (tenant.event_webhooks(), EventWebhookPut::default());
+    let (api, change) = (client.api(), TenantChange::default());
+    let put = EventWebhookPut::default();
     let errors = [
-        tenant
-            .update(&TenantPatch::default(), Some("\"r1\""), wait)
+        api.patch_tenant("a", &change)
+            .if_match("\"r1\"")
             .await
             .unwrap_err(),
-        tenant.delete_client("c").await.unwrap_err(),
-        webhooks.put("w", &put, None, wait).await.unwrap_err(),
-        tenant.delete(wait).await.unwrap_err(),
+        api.delete_client("a", "c").await.unwrap_err(),
+        api.put_event_webhook("a", "w", &put).await.unwrap_err(),
+        api.delete_tenant("a").await.unwrap_err(),
     ];
     for (error, code) in errors.iter().zip(codes.iter().cycle()) {
         assert_eq!(error.code(), Some(*code), "{error}");
@@ -192,7 +189,7 @@ async fn a_write_that_may_have_been_done_is_not_repeated_unless_that_is_harmless
 }
 
 #[tokio::test]
-async fn names_that_a_path_cannot_hold_go_into_the_query() {
+async fn names_that_a_path_cannot_hold_can_go_into_the_query() {
     let expected = [
         "client?client_id=..",
         "client/connection?client_id=.",
@@ -203,19 +200,18 @@ async fn names_that_a_path_cannot_hold_go_into_the_query() {
         "clients/a.b%2Fc",
     ];
     let (client, served) = serve(vec![answer(204, "", ""); expected.len()]).await;
-    let tenant = client.tenant("t");
-    tenant.delete_client("..").await.unwrap();
-    tenant.disconnect_client(".").await.unwrap();
+    let api = client.api();
+    api.delete_client_by_query("t", "..").await.unwrap();
+    api.disconnect_client_by_query("t", ".").await.unwrap();
     for filter in ["..", "a//b"] {
-        tenant.unsubscribe_client("c", filter).await.unwrap();
-    }
-    for name in ["a/../..", "import"] {
-        tenant
-            .delete_credential(name, Wait::Committed)
+        api.delete_subscription_by_query("t", "c", filter)
             .await
             .unwrap();
     }
-    tenant.delete_client("a.b/c").await.unwrap();
+    for name in ["a/../..", "import"] {
+        api.delete_credential_by_query("t", name).await.unwrap();
+    }
+    api.delete_client("t", "a.b/c").await.unwrap();
     let requests = served.await.unwrap();
     let sent = requests
         .iter()
@@ -230,15 +226,11 @@ async fn names_that_a_path_cannot_hold_go_into_the_query() {
 async fn no_other_name_is_sent_as_a_dot_segment_or_an_empty_one() {
     let (client, _served) = serve(Vec::new()).await;
     for name in ["", ".", "..", "../x", "x\\..", "..;x"] {
-        let tenant = client.tenant("t");
+        let api = client.api();
         for error in [
-            client.tenant(name).delete_client("c").await.unwrap_err(),
-            tenant.delete_api_key(name).await.unwrap_err(),
-            tenant
-                .policies()
-                .delete(name, Wait::Committed)
-                .await
-                .unwrap_err(),
+            api.delete_client(name, "c").await.unwrap_err(),
+            api.delete_api_key("t", name).await.unwrap_err(),
+            api.delete_policy("t", name).await.unwrap_err(),
         ] {
             assert!(matches!(error, Error::Options(_)), "{name:?}: {error}");
         }
@@ -260,7 +252,13 @@ async fn a_list_is_read_page_by_page() {
         page(TENANT, "null"),
     ];
     let (client, served) = serve(pages).await;
-    let all = client.tenants().page_limit(2).collect(100).await.unwrap();
+    let all = client
+        .api()
+        .list_tenants()
+        .page_limit(2)
+        .collect(100)
+        .await
+        .unwrap();
     assert_eq!(all.len(), 3);
     let paths: Vec<String> = served
         .await
@@ -280,9 +278,24 @@ async fn a_list_is_read_page_by_page() {
 }
 
 #[tokio::test]
+async fn a_complete_list_asks_again_for_a_page_that_lacks_a_node() {
+    let pages = [
+        r#"{"data":[1],"next_cursor":null,"nodes_missing":1}"#,
+        r#"{"data":[1,2],"next_cursor":null,"nodes_missing":0}"#,
+    ];
+    let (client, _served) = serve(pages.map(|page| answer(200, "", page)).into()).await;
+    let request = UntypedRequest {
+        segments: vec!["clients".to_owned()],
+        ..UntypedRequest::default()
+    };
+    let all = request.complete_list(&client).collect(9).await.unwrap();
+    assert_eq!(all, [1, 2]);
+}
+
+#[tokio::test]
 async fn another_service_on_the_port_is_told() {
     let (client, _served) = serve(vec![answer(404, "", "<html>not here</html>")]).await;
-    let error = client.tenant("a").get().await.unwrap_err();
+    let error = client.api().get_tenant("a").await.unwrap_err();
     assert!(
         matches!(error, Error::UnexpectedAnswer { status: 404, .. }),
         "{error:?}"
@@ -299,7 +312,7 @@ async fn a_server_that_is_not_there_is_told_in_one_line() {
         ..RetryPolicy::default()
     };
     let client = Client::builder(&address).retry(retry).build().unwrap();
-    let text = client.whoami().await.unwrap_err().to_string();
+    let text = client.api().whoami().await.unwrap_err().to_string();
     let start = format!("no answer from {address}/v1/whoami: Connection refused");
     assert!(text.starts_with(&start), "{text}");
 }
@@ -336,7 +349,7 @@ async fn the_deadline_bounds_a_call_with_all_its_retries() {
         .deadline(Duration::from_millis(50))
         .build()
         .unwrap();
-    let error = client.whoami().await.unwrap_err();
+    let error = client.api().whoami().await.unwrap_err();
     assert!(error.to_string().ends_with(": timed out"), "{error}");
 }
 
@@ -354,7 +367,7 @@ async fn a_generated_call_is_repeated_as_the_document_says() {
     let internal = || problem(ErrorCode::Internal, "");
     let created = answer(201, "etag: \"r1\"\r\n", TENANT);
     let (client, served) = serve(vec![internal(), created, internal()]).await;
-    let call = client.api().create_tenant(&create().into());
+    let call = client.api().create_tenant(&create());
     let tenant = call
         .wait(Wait::Applied)
         .idempotency_key("mine")
