@@ -26,7 +26,7 @@ async fn a_dry_run_of_a_sheet_tells_what_its_import_then_does() {
     let sandbox = Sandbox::new();
     let mut dev = sandbox.start().await;
     let file = sandbox.path("devices.csv");
-    let sheet = b"Username;Password;Policy;Labels\r\nK\xfcche;pass,word 1;;site=north\r\nb;password 2;missing\r\nc;\r\n";
+    let sheet = "\u{feff}Username;Password;Policy;Labels\r\nKüche;pass,word 1;;site=north\r\nb;password 2;missing\r\nc;\r\n";
     fs::write(&file, sheet).unwrap();
     let line = format!("credential import demo {} -o json", file.display());
     for (outcome, lines) in [
