@@ -9,6 +9,7 @@ use std::time::Duration;
 
 use ipnet::IpNet;
 use tessera_frontend::{DeviceStream, Peer};
+use tessera_http_server::ProxyError;
 use tokio::net::TcpStream;
 use tokio::sync::{Notify, OwnedSemaphorePermit, Semaphore};
 use tokio::time::Instant;
@@ -17,7 +18,7 @@ use crate::first_bytes::{FIRST_BYTES, Protocol};
 use crate::http::{HttpConnection, is_for_websocket};
 use crate::listen_on::{Carrier, ListenOn};
 use crate::options::ListenerOptions;
-use crate::proxy::{self, ProxyError};
+use crate::proxy;
 use crate::server::DeviceServer;
 use crate::tls::{TlsDevice, TlsPort};
 use crate::tls_failures::{TlsFailure, TlsFailures};

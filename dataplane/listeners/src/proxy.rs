@@ -1,37 +1,13 @@
 //! The header of the PROXY protocol: with it, a proxy says for whom it connects.
 
 use std::io;
-use std::net::SocketAddr;
 
-use ppp::v1::{Addresses as TextAddresses, BinaryParseError, Header as TextHeader};
-use ppp::v2::{self, Addresses, Command, Header, ParseError};
 use tessera_frontend::Peer;
-use tokio::io::{AsyncRead, AsyncReadExt as _};
+use tessera_http_server::{ProxyError, ProxyHeader};
+use tokio::io::AsyncRead;
 use tokio::net::TcpStream;
 
 use crate::peer;
-
-/// The shortest header: `PROXY UNKNOWN` and the end of the line.
-const TEXT_BYTES_MIN: usize = 15;
-/// The longest line that the protocol allows.
-const TEXT_BYTES_MAX: usize = 107;
-/// Bytes of a binary header. Proxies need up to 500, and more only to pass on a certificate, which is not used here.
-const BINARY_BYTES_MAX: usize = 4 * 1024;
-
-/// Why the header of a proxy was refused.
-#[derive(Debug, thiserror::Error)]
-pub(crate) enum ProxyError {
-    #[error(transparent)]
-    Io(#[from] io::Error),
-    #[error("there is none")]
-    Missing,
-    #[error("longer than {0} bytes")]
-    TooLong(usize),
-    #[error(transparent)]
-    Text(#[from] BinaryParseError),
-    #[error(transparent)]
-    Binary(#[from] ParseError),
-}
 
 /// Whether the next bytes begin a header of either version. An HTTP request and a TLS handshake begin with others. A `P` that
 /// comes alone is taken for a header, because no HTTP proxy divides the word POST.
@@ -46,75 +22,14 @@ pub(crate) async fn read_header(
     stream: &mut (impl AsyncRead + Unpin),
     peer: &mut Peer,
 ) -> Result<(), ProxyError> {
-    let mut header = vec![0; TEXT_BYTES_MIN];
-    stream.read_exact(&mut header).await?;
-    if header.starts_with(v2::PROTOCOL_PREFIX) {
-        read_binary(stream, &mut header).await?;
-        note_binary(&Header::try_from(header.as_slice())?, peer);
-    } else if header.starts_with(b"PROXY ") {
-        while !header.ends_with(b"\n") {
-            if header.len() == TEXT_BYTES_MAX {
-                return Err(ProxyError::TooLong(TEXT_BYTES_MAX));
-            }
-            header.push(stream.read_u8().await?);
-        }
-        note_text(&TextHeader::try_from(header.as_slice())?, peer);
-    } else {
-        return Err(ProxyError::Missing);
-    }
-    Ok(())
-}
-
-async fn read_binary(
-    stream: &mut (impl AsyncRead + Unpin),
-    header: &mut Vec<u8>,
-) -> Result<(), ProxyError> {
-    header.push(stream.read_u8().await?);
-    let length = u16::from_be_bytes([header[14], header[15]]);
-    let length = header.len() + usize::from(length);
-    if length > BINARY_BYTES_MAX {
-        return Err(ProxyError::TooLong(BINARY_BYTES_MAX));
-    }
-    let known = header.len();
-    header.resize(length, 0);
-    stream.read_exact(&mut header[known..]).await?;
-    Ok(())
-}
-
-/// A header without an address comes from the proxy itself, which checks whether this port answers.
-fn note_text(header: &TextHeader<'_>, peer: &mut Peer) {
-    let source: SocketAddr = match header.addresses {
-        TextAddresses::Tcp4(addresses) => (addresses.source_address, addresses.source_port).into(),
-        TextAddresses::Tcp6(addresses) => (addresses.source_address, addresses.source_port).into(),
-        TextAddresses::Unknown => return,
-    };
-    peer.address = peer::at(source).address;
-}
-
-fn note_binary(header: &Header<'_>, peer: &mut Peer) {
-    match header.command {
-        Command::Local => return,
-        Command::Proxy => {}
-    }
-    let source: Option<SocketAddr> = match header.addresses {
-        Addresses::IPv4(addresses) => {
-            Some((addresses.source_address, addresses.source_port).into())
-        }
-        Addresses::IPv6(addresses) => {
-            Some((addresses.source_address, addresses.source_port).into())
-        }
-        Addresses::Unspecified | Addresses::Unix(_) => None,
-    };
-    if let Some(source) = source {
+    let header = ProxyHeader::read(stream).await?;
+    if let Some(source) = header.source {
         peer.address = peer::at(source).address;
     }
-    for field in header.tlvs().map_while(Result::ok) {
-        if field.kind == v2::Type::Authority as u8
-            && let Ok(name) = std::str::from_utf8(&field.value)
-        {
-            peer::add_server_name(peer, name);
-        }
+    for name in &header.server_names {
+        peer::add_server_name(peer, name);
     }
+    Ok(())
 }
 
 #[cfg(test)]
@@ -138,7 +53,7 @@ mod tests {
     fn binary(command_and_family: [u8; 2], body: &[u8]) -> Vec<u8> {
         let length = u16::try_from(body.len()).unwrap().to_be_bytes();
         [
-            v2::PROTOCOL_PREFIX,
+            &b"\r\n\r\n\0\r\nQUIT\n"[..],
             &command_and_family,
             &length,
             body,

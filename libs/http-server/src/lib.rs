@@ -5,7 +5,7 @@
 //!
 //! # Contents
 //! - [`HttpPort`]: accepts connections, and serves a router on each. [`Peer`]: where a request comes from.
-//!   `proxy`: reads the header of a load balancer.
+//!   [`ProxyHeader`]: what a load balancer says of its client, also on the ports for devices.
 //! - [`WatchedFiles`]: a value that is made from files, and made again when they change. [`FileError`]: why it cannot be.
 //! - [`WatchedCertificate`]: such a value for a server's certificate and its key.
 //! - [`HttpsCertificate`]: the TLS settings of an HTTPS port, with a certificate that is kept up to date.
@@ -31,3 +31,4 @@ pub use certificate::{CertificateFiles, WatchedCertificate};
 pub use files::{FileError, READ_AGAIN_EVERY, WatchedFiles};
 pub use https::HttpsCertificate;
 pub use port::{HttpPort, LogMessages, Peer};
+pub use proxy::{ProxyError, ProxyHeader};

@@ -194,8 +194,8 @@ impl Connection {
         let (mut reader, writer) = stream.into_split();
         // Without a header, this waits for the first byte of the handshake or of the request.
         let limit = tls.as_ref().map_or(HEAD_LIMIT, |_tls| HANDSHAKE_LIMIT);
-        let reading = tokio::time::timeout(limit, proxy::read_header(&mut reader));
-        let start = match self.stopping.run_until_cancelled(reading).await {
+        let reading = tokio::time::timeout(limit, proxy::read_optional(&mut reader));
+        let (header, first) = match self.stopping.run_until_cancelled(reading).await {
             Some(Ok(Ok(start))) => start,
             Some(Ok(Err(error))) => {
                 return tracing::debug!(%error, "{}", self.messages.connection_failed);
@@ -204,9 +204,9 @@ impl Connection {
         };
         let peer = Peer {
             address,
-            proxied_for: start.source,
+            proxied_for: header.source.map(|source| source.ip()),
         };
-        let stream = tokio::io::join(Cursor::new(start.first).chain(reader), writer);
+        let stream = tokio::io::join(Cursor::new(first).chain(reader), writer);
         let Some(tls) = tls else {
             return self.serve_requests(stream, peer).await;
         };

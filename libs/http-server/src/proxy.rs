@@ -3,91 +3,147 @@
 //! The header is accepted from anybody. Whoever uses the address in it decides whether to trust its sender.
 
 use std::io;
-use std::net::IpAddr;
+use std::net::SocketAddr;
 
+use ppp::v1::{self, BinaryParseError};
+use ppp::v2::{self, Addresses, Command, ParseError};
 use tokio::io::{AsyncRead, AsyncReadExt as _};
 
-/// How the headers of version 1 begin. No HTTP request begins so.
-const TEXT_STARTS: [&[u8]; 3] = [b"PROXY TCP4 ", b"PROXY TCP6 ", b"PROXY UNKNOWN"];
-/// The longest line that version 1 allows.
+/// The shortest header: `PROXY UNKNOWN` and the end of the line.
+const TEXT_BYTES_MIN: usize = 15;
+/// The longest line that the protocol allows.
 const TEXT_BYTES_MAX: usize = 107;
-/// How a header of version 2 begins.
-const BINARY_START: &[u8] = b"\r\n\r\n\0\r\nQUIT\n";
-/// The commands of version 2.
-const COMMAND_LOCAL: u8 = 0x20;
-const COMMAND_PROXY: u8 = 0x21;
-/// The address families of version 2, in the upper half of their byte.
-const FAMILY_IPV4: u8 = 1;
-const FAMILY_IPV6: u8 = 2;
+/// Bytes of a binary header. Proxies need up to 500, and more only to pass on a certificate, which is not used here.
+const BINARY_BYTES_MAX: usize = 4 * 1024;
+/// How headers begin. No HTTP request begins so.
+const STARTS: [&[u8]; 3] = [b"PROXY TCP", b"PROXY UNKNOWN", v2::PROTOCOL_PREFIX];
 
-/// How a stream begins.
+/// Why the header of a proxy was refused.
+#[derive(Debug, thiserror::Error)]
+pub enum ProxyError {
+    /// The stream has failed or ended.
+    #[error(transparent)]
+    Io(#[from] io::Error),
+    /// The stream begins with something else.
+    #[error("there is none")]
+    Missing,
+    /// It has more bytes than this.
+    #[error("longer than {0} bytes")]
+    TooLong(usize),
+    /// It is no valid header of version 1.
+    #[error(transparent)]
+    Text(#[from] BinaryParseError),
+    /// It is no valid header of version 2.
+    #[error(transparent)]
+    Binary(#[from] ParseError),
+}
+
+/// What a proxy says of its client. It says nothing if it only checks whether the port answers.
 #[derive(Debug, Default)]
-pub(crate) struct StreamStart {
-    /// The address of the client, if a header names one.
-    pub(crate) source: Option<IpAddr>,
-    /// The bytes that were read to find out that there is no header.
-    pub(crate) first: Vec<u8>,
+pub struct ProxyHeader {
+    /// Where the client is.
+    pub source: Option<SocketAddr>,
+    /// The host names that the client has asked for.
+    pub server_names: Vec<String>,
 }
 
-/// Reads a header if the stream begins with one.
-pub(crate) async fn read_header(stream: &mut (impl AsyncRead + Unpin)) -> io::Result<StreamStart> {
-    let mut start = StreamStart::default();
-    let may_be_header = |first: &[u8]| {
-        let mut starts = TEXT_STARTS.iter().chain([&BINARY_START]);
-        starts.any(|start| start.starts_with(first))
-    };
-    while may_be_header(&start.first) {
-        if start.first == BINARY_START {
-            start.source = read_binary(stream).await?;
-        } else if TEXT_STARTS.contains(&start.first.as_slice()) {
-            start.source = read_line(stream, start.first.len()).await?;
-        } else {
-            start.first.push(stream.read_u8().await?);
-            continue;
-        }
-        start.first.clear();
-        break;
+impl ProxyHeader {
+    /// Reads the header with which a stream must begin, and not a byte more.
+    pub async fn read(stream: &mut (impl AsyncRead + Unpin)) -> Result<Self, ProxyError> {
+        let mut first = vec![0; TEXT_BYTES_MIN];
+        stream.read_exact(&mut first).await?;
+        read_rest(stream, first).await
     }
-    Ok(start)
 }
 
-async fn read_line(
+/// Reads a header if the stream begins with one. Also returns the bytes that were read to find out that it does not.
+pub(crate) async fn read_optional(
     stream: &mut (impl AsyncRead + Unpin),
-    bytes_read: usize,
-) -> io::Result<Option<IpAddr>> {
-    let mut line = String::new();
-    for _ in bytes_read..TEXT_BYTES_MAX {
-        match stream.read_u8().await? {
-            b'\n' => return Ok(line.split(' ').next().and_then(|word| word.parse().ok())),
-            byte => line.push(char::from(byte)),
+) -> Result<(ProxyHeader, Vec<u8>), ProxyError> {
+    let (mut first, mut length) = (vec![0; TEXT_BYTES_MIN], 0);
+    while may_begin_header(&first[..length]) {
+        if length == first.len() {
+            return Ok((read_rest(stream, first).await?, Vec::new()));
+        }
+        match stream.read(&mut first[length..]).await? {
+            0 => return Err(io::Error::from(io::ErrorKind::UnexpectedEof).into()),
+            read => length += read,
         }
     }
-    Err(invalid(format!(
-        "the PROXY header is longer than {TEXT_BYTES_MAX} bytes"
-    )))
+    first.truncate(length);
+    Ok((ProxyHeader::default(), first))
 }
 
-async fn read_binary(stream: &mut (impl AsyncRead + Unpin)) -> io::Result<Option<IpAddr>> {
-    let [command, family] = stream.read_u16().await?.to_be_bytes();
-    if ![COMMAND_LOCAL, COMMAND_PROXY].contains(&command) {
-        return Err(invalid(format!(
-            "the PROXY header has the unknown version and command {command:#04x}"
-        )));
-    }
-    let length = stream.read_u16().await?;
-    let mut rest = Vec::new();
-    if stream.take(length.into()).read_to_end(&mut rest).await? < length.into() {
-        return Err(io::ErrorKind::UnexpectedEof.into());
-    }
-    Ok(match (command, family >> 4) {
-        (COMMAND_PROXY, FAMILY_IPV4) => rest.first_chunk::<4>().copied().map(IpAddr::from),
-        (COMMAND_PROXY, FAMILY_IPV6) => rest.first_chunk::<16>().copied().map(IpAddr::from),
-        _ => None,
-    })
+fn may_begin_header(first: &[u8]) -> bool {
+    let agrees = |start: &&[u8]| start.starts_with(first) || first.starts_with(start);
+    STARTS.iter().any(agrees)
 }
 
-fn invalid(text: String) -> io::Error {
-    io::Error::new(io::ErrorKind::InvalidData, text)
+/// `header` has the first [`TEXT_BYTES_MIN`] bytes.
+async fn read_rest(
+    stream: &mut (impl AsyncRead + Unpin),
+    mut header: Vec<u8>,
+) -> Result<ProxyHeader, ProxyError> {
+    if header.starts_with(v2::PROTOCOL_PREFIX) {
+        read_binary(stream, &mut header).await?;
+        return Ok(of_binary(&v2::Header::try_from(header.as_slice())?));
+    }
+    if !header.starts_with(b"PROXY ") {
+        return Err(ProxyError::Missing);
+    }
+    while !header.ends_with(b"\n") {
+        if header.len() == TEXT_BYTES_MAX {
+            return Err(ProxyError::TooLong(TEXT_BYTES_MAX));
+        }
+        header.push(stream.read_u8().await?);
+    }
+    Ok(of_text(&v1::Header::try_from(header.as_slice())?))
+}
+
+async fn read_binary(
+    stream: &mut (impl AsyncRead + Unpin),
+    header: &mut Vec<u8>,
+) -> Result<(), ProxyError> {
+    header.push(stream.read_u8().await?);
+    let length = u16::from_be_bytes([header[14], header[15]]);
+    let length = header.len() + usize::from(length);
+    if length > BINARY_BYTES_MAX {
+        return Err(ProxyError::TooLong(BINARY_BYTES_MAX));
+    }
+    let known = header.len();
+    header.resize(length, 0);
+    stream.read_exact(&mut header[known..]).await?;
+    Ok(())
+}
+
+fn of_text(header: &v1::Header<'_>) -> ProxyHeader {
+    let source = match header.addresses {
+        v1::Addresses::Tcp4(both) => Some((both.source_address, both.source_port).into()),
+        v1::Addresses::Tcp6(both) => Some((both.source_address, both.source_port).into()),
+        v1::Addresses::Unknown => None,
+    };
+    ProxyHeader {
+        source,
+        server_names: Vec::new(),
+    }
+}
+
+fn of_binary(header: &v2::Header<'_>) -> ProxyHeader {
+    if header.command == Command::Local {
+        return ProxyHeader::default();
+    }
+    let source = match header.addresses {
+        Addresses::IPv4(both) => Some((both.source_address, both.source_port).into()),
+        Addresses::IPv6(both) => Some((both.source_address, both.source_port).into()),
+        Addresses::Unspecified | Addresses::Unix(_) => None,
+    };
+    let fields = header.tlvs().map_while(Result::ok);
+    let names = fields.filter(|field| field.kind == v2::Type::Authority as u8);
+    let names = names.filter_map(|field| String::from_utf8(field.value.into_owned()).ok());
+    ProxyHeader {
+        source,
+        server_names: names.collect(),
+    }
 }
 
 #[cfg(test)]
@@ -106,8 +162,8 @@ pub(crate) mod tests {
     ];
 
     /// What the server gets to read.
-    async fn after_header(mut stream: &[u8]) -> io::Result<Vec<u8>> {
-        let first = read_header(&mut stream).await?.first;
+    async fn after_header(mut stream: &[u8]) -> Result<Vec<u8>, ProxyError> {
+        let (_, first) = read_optional(&mut stream).await?;
         Ok([&first, stream].concat())
     }
 
@@ -133,8 +189,12 @@ pub(crate) mod tests {
         let sources = ["", "198.51.100.7", "2001:db8::1", "", "", "198.51.100.7"];
         for (header, source) in HEADERS.into_iter().zip(sources) {
             let stream = [header, b"GET /"].concat();
-            let start = read_header(&mut stream.as_slice()).await.unwrap();
-            assert_eq!(start.source, source.parse().ok(), "{header:?}");
+            let (read, _) = read_optional(&mut stream.as_slice()).await.unwrap();
+            assert_eq!(
+                read.source.map(|at| at.ip()),
+                source.parse().ok(),
+                "{header:?}"
+            );
         }
     }
 
@@ -143,13 +203,15 @@ pub(crate) mod tests {
         for header in HEADERS {
             for length in 0..header.len() {
                 let error = after_header(&header[..length]).await.unwrap_err();
-                assert_eq!(error.kind(), io::ErrorKind::UnexpectedEof);
+                assert!(
+                    matches!(error, ProxyError::Io(error) if error.kind() == io::ErrorKind::UnexpectedEof)
+                );
             }
         }
         let long = format!("PROXY UNKNOWN{}\r\n", " ".repeat(93)).into_bytes();
-        for header in [long, [BINARY_START, b"\x31\0\0\0"].concat()] {
-            let error = after_header(&header).await.unwrap_err();
-            assert_eq!(error.kind(), io::ErrorKind::InvalidData);
-        }
+        let refused = after_header(&long).await;
+        assert!(matches!(refused, Err(ProxyError::TooLong(TEXT_BYTES_MAX))));
+        let refused = after_header(&[v2::PROTOCOL_PREFIX, b"\x31\0\0\0"].concat()).await;
+        assert!(matches!(refused, Err(ProxyError::Binary(_))));
     }
 }

@@ -68,6 +68,7 @@ mod response_size;
 mod spread;
 mod stored_form;
 
+pub use self::hex::{decode_hex, encode_hex};
 pub use change::{
     Change, ChangeBody, CredentialRecord, CredentialSecret, Frame, FrameKey, FrameOpenError,
     PushEnvelope, SignedFrame, TenantRecord, TenantStatus,
@@ -79,7 +80,6 @@ pub use cluster_level::ClusterLevel;
 pub use cluster_request::ClusterRequest;
 pub use encoded_change::{ChangeBatch, EncodedBody, FrameUse, divide_into_frames};
 pub use event_cursor::{EventCursor, EventCursorError};
-pub use hex::{decode_hex, encode_hex};
 pub use history::{ChangeId, ConfigReport, HistoryPoint, Revision, TimelineId};
 pub use ids::{
     ApiKeyId, AttemptId, BackupId, ClusterId, CredentialId, IdParseError, Incarnation, LinkId,
