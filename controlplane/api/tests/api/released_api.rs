@@ -1,5 +1,4 @@
-//! Programs written for the API of a release go on to work. `contents` makes a line of each thing that they may rely
-//! on. Of the first release these lines are recorded, of later ones their documents.
+//! Programs written for the API of the last release go on to work. `contents` makes a line of each thing that they may rely on.
 
 use std::collections::BTreeSet;
 
@@ -9,7 +8,7 @@ use tessera_api::document::document_text;
 use crate::document::{Operation, operations_of};
 use crate::released::unpacked;
 
-const FIRST: &str = include_str!("../../../../tests/released/9e0f034/rest-api.txt");
+const RELEASE: &str = "d90abe7f";
 const MESSAGES: &str = include_str!("../../../../openapi/tessera.messages.v1.json");
 
 /// Marks what a request cannot do without.
@@ -18,36 +17,12 @@ const NEEDS: &str = " needs ";
 const HAS: &str = " has ";
 
 #[test]
-fn the_api_has_what_the_first_release_had() {
-    assert_keeps(&document_text(), &FIRST.lines().collect());
-}
-
-#[test]
-fn the_api_has_what_the_second_release_had() {
-    assert_keeps_document(&document_text(), &unpacked("3d58365/openapi.json.gz"));
-}
-
-#[test]
-fn both_apis_have_what_the_third_release_had() {
-    assert_keeps_both_documents("911f9e46");
-}
-
-#[test]
-fn both_apis_have_what_the_fourth_release_had() {
-    assert_keeps_both_documents("d0131bd2");
-}
-
-#[test]
-fn both_apis_have_what_the_fifth_release_had() {
-    assert_keeps_both_documents("d90abe7f");
-}
-
-fn assert_keeps_both_documents(release: &str) {
+fn both_apis_have_what_the_last_release_had() {
     for (now, file) in [
         (document_text().as_str(), "openapi"),
         (MESSAGES, "messages"),
     ] {
-        let released = unpacked(&format!("{release}/{file}.json.gz"));
+        let released = unpacked(&format!("{RELEASE}/{file}.json.gz"));
         assert_keeps_document(now, &released);
         let renamed = &operation_names(&released) - &operation_names(now);
         assert!(renamed.is_empty(), "renamed: {renamed:#?}");
