@@ -82,13 +82,8 @@ impl IdempotencyKey {
         let mut bytes = sealed.bytes.clone();
         let nonce = Nonce::assume_unique_for_key(NONCE);
         let key = self.answer_key(server, caller, sealed.salt)?;
-        match key.open_in_place(nonce, Aad::empty(), &mut bytes) {
-            Ok(response) => Some(response.to_vec()),
-            Err(_) => {
-                let key = self.derive(server, caller, b"idempotency answer", &sealed.salt);
-                open_legacy(&ServerKey::from_bytes(*key.as_bytes()), &sealed.bytes)
-            }
-        }
+        let response = key.open_in_place(nonce, Aad::empty(), &mut bytes).ok()?;
+        Some(response.to_vec())
     }
 
     fn answer_key(
@@ -121,33 +116,11 @@ pub fn fingerprint(server: &ServerKey, method: &str, target: &str, body: &[u8]) 
     server.digest(&[head.as_bytes(), body.as_bytes()].concat())
 }
 
-/// Opens a response that an earlier release stored, so that a request can be repeated across an upgrade. Nothing is
-/// written in this form: a tag, then the text under HMAC-SHA256 in counter mode.
-fn open_legacy(key: &ServerKey, bytes: &[u8]) -> Option<Vec<u8>> {
-    let (tag, ciphertext) = bytes.split_first_chunk()?;
-    let expected = key.digest(&[b"tag".as_slice(), ciphertext].concat());
-    if !expected.matches(&SecretDigest::from_bytes(*tag)) {
-        return None;
-    }
-    let block = |counter: u64| {
-        *key.digest(&[b"block".as_slice(), &counter.to_be_bytes()].concat())
-            .as_bytes()
-    };
-    let key_stream = (0..).flat_map(block);
-    Some(
-        ciphertext
-            .iter()
-            .zip(key_stream)
-            .map(|(byte, key)| byte ^ key)
-            .collect(),
-    )
-}
-
 #[cfg(test)]
 mod tests {
     use super::*;
     use proptest::prelude::*;
-    use tessera_tenancy::{ApiKeyId, decode_hex, encode_hex};
+    use tessera_tenancy::{ApiKeyId, encode_hex};
 
     fn server() -> ServerKey {
         ServerKey::from_bytes([9; 32])
@@ -178,20 +151,14 @@ mod tests {
     }
 
     #[test]
-    fn the_stored_form_is_golden_and_that_of_earlier_releases_opens() {
-        let legacy = "bf75f3ca483a7c75907cfce4275d65a4baddaa17eedb3c5235b419191ef58696\
-            4f9f4f60e001fafa2629cff689b49723869104dc400a108f202fe7df34089473c2fbbacca1f0f0";
+    fn the_stored_form_is_golden() {
         let current = "a8575436c2b3447f99755eddd0bd0a3447c0b75bd4746bceda6293016fae37ee\
             98f0805c949d677175eecabd10911c38b88483d215e4ec";
         let (key, salt) = (IdempotencyKey::parse("a").unwrap(), [7; SALT_LEN]);
         let response = b"an answer that is longer than one block";
         let sealed = key.seal(&server(), caller(1), salt, response).unwrap();
         assert_eq!(encode_hex(&sealed.bytes), current);
-        let bytes = decode_hex(legacy).unwrap();
-        let mut sealed = SealedResponse { salt, bytes };
         assert_eq!(key.open(&server(), caller(1), &sealed).unwrap(), response);
-        sealed.bytes[40] ^= 1;
-        assert_eq!(key.open(&server(), caller(1), &sealed), None);
     }
 
     #[test]
