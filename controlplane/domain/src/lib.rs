@@ -13,6 +13,7 @@
 //! - [`labels`]: the labels of tenants and credentials. [`token`]: the tokens that the control plane signs.
 //! - [`integration`]: what is stored of an integration, and which worker runs it. [`integration_health`]: when its customer
 //!   gets an alert.
+//! - [`tenant_health`]: whether the messages of a tenant arrive, or something needs attention.
 //! - [`template`]: what a template contains, and how a tenant gets copies of that.
 //! - [`custom_domain`]: the host names of customers.
 //! - [`user`]: mail addresses, passwords, and the bounds of user sessions, links and attempts.
@@ -88,6 +89,7 @@ pub mod spreadsheet;
 pub mod standing;
 pub mod stored;
 pub mod template;
+pub mod tenant_health;
 pub mod text;
 pub mod text_rule;
 pub mod token;

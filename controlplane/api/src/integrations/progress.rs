@@ -20,9 +20,9 @@ pub(crate) struct Progress {
     pub(crate) looped: u64,
     pub(crate) retained_copied: u64,
     pub(crate) last_delivered_ms: Option<u64>,
-    /// `tessera_tenant_health` reads it.
+    /// `tessera_tenant_reports` reads it.
     last_dead_letter_ms: Option<u64>,
-    /// When the oldest message that a consumer is trying to deliver was published. `tessera_tenant_health` reads it.
+    /// When the oldest message that a consumer is trying to deliver was published. `tessera_tenant_reports` reads it.
     oldest_waiting_ms: Option<u64>,
     pub(crate) last_error: Option<ConsumerError>,
     pub(crate) possible_loss: Option<ConsumerError>,

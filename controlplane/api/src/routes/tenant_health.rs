@@ -6,8 +6,9 @@ use axum::response::{IntoResponse, Json, Response};
 use serde::Deserialize;
 use tessera_api_types::{Page, TenantHealth};
 use tessera_domain::Scope;
-use tessera_store::{FoundTenant, Reporters, Severity, StoreError, Tx};
-use tessera_tenancy::OrganizationId;
+use tessera_domain::tenant_health::{Reporters, Severity};
+use tessera_store::{ReportedTenant, StoreError, Tx};
+use tessera_tenancy::{OrganizationId, TenantId};
 use utoipa_axum::router::OpenApiRouter;
 
 use crate::error::ApiError;
@@ -18,8 +19,10 @@ use crate::routing::handler::routes;
 use crate::routing::resource::Resource;
 use crate::tenants::tenant_health::{health_of, reporters};
 
-/// Statements that one page takes at most. Each examines 1,000 tenants.
+/// Steps that one page takes at most.
 const STEPS_MAX: usize = 32;
+/// Tenants that one step examines.
+const EXAMINED_PER_STEP: u32 = 1_000;
 
 pub(crate) fn resource() -> Resource {
     let operations = OpenApiRouter::new()
@@ -106,6 +109,12 @@ fn key_of(severity: Severity, slug: &str) -> String {
     format!("{}/{slug}", severity as i32)
 }
 
+struct FoundTenant {
+    id: TenantId,
+    slug: String,
+    severity: Severity,
+}
+
 /// Goes through an organization's tenants by slug.
 struct Search {
     organization: OrganizationId,
@@ -138,9 +147,9 @@ impl Search {
                 return Ok((found, Some(key_of(*severity, &after))));
             }
             steps += 1;
-            let step = tx.search_health(self.organization, (&after, paging.rows()), self.reporters);
+            let step = tx.reports_in_organization(self.organization, &after, EXAMINED_PER_STEP);
             let step = step.await?;
-            for tenant in step.found {
+            for tenant in self.first_of_each_severity(step.tenants, paging.rows()) {
                 if tenant.severity == *severity {
                     found.push(tenant);
                 } else if is_whole_pass && others.contains(&tenant.severity) {
@@ -157,5 +166,21 @@ impl Search {
         later.sort_by_key(|tenant| Reverse(tenant.severity as i32));
         found.append(&mut later);
         Ok((found, None))
+    }
+
+    /// No page has room for more than `limit` tenants, so a search need not keep more.
+    fn first_of_each_severity(
+        &self,
+        tenants: Vec<ReportedTenant>,
+        limit: u32,
+    ) -> impl Iterator<Item = FoundTenant> {
+        let mut counts = [0; Severity::ALL.len()];
+        tenants.into_iter().filter_map(move |tenant| {
+            let ReportedTenant { id, slug, reports } = tenant;
+            let severity = reports.severity(self.reporters);
+            let count = &mut counts[severity as usize];
+            *count += 1;
+            (*count <= limit).then_some(FoundTenant { id, slug, severity })
+        })
     }
 }

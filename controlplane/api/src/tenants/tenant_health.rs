@@ -1,5 +1,6 @@
 //! The health of tenants as REST shows it. It reads only the database, because asking nodes would load idle tenants.
 
+use std::fmt::Display;
 use std::time::Instant;
 
 use tessera_api_types::{
@@ -7,9 +8,10 @@ use tessera_api_types::{
 };
 use tessera_domain::Standing;
 use tessera_domain::integration::fingerprint_of;
+use tessera_domain::tenant_health::{CheckedState, Reporters, Reports, Severity};
 use tessera_push::NodeView;
 use tessera_push::nodes::LIVE_FOR;
-use tessera_store::{CheckInRow, HealthRow, Reporters, Severity, StoreError, Tx, View};
+use tessera_store::{CheckInRow, StoreError, TenantRow, Tx, View};
 use tessera_tenancy::{KeyFingerprint, TenantId};
 
 use crate::app::App;
@@ -25,7 +27,7 @@ pub(crate) async fn reporters(app: &App) -> Result<Reporters, StoreError> {
     let latest = Vec::from_iter(live.map(|node| last_check_in(node, &check_ins)));
     Ok(Reporters {
         workers: (!workers.is_empty()).then(|| fingerprint_of(&workers)),
-        // A node without a check-in has a version that makes none.
+        // A node that has just started may not have checked in yet.
         has_nodes: latest
             .iter()
             .any(|row| row.is_none_or(|row| is_serving(row, &keys))),
@@ -57,8 +59,9 @@ pub(crate) async fn health_of(
     tenants: &[TenantId],
     reporters: Reporters,
 ) -> Result<Vec<TenantHealth>, StoreError> {
-    let rows = tx.tenant_health(tenants, reporters).await?.into_iter();
-    Ok(rows.map(|row| shown(row, reporters)).collect())
+    let rows = tx.tenants_with_reports(tenants).await?.into_iter();
+    let all = rows.map(|(tenant, reports)| shown(&tenant, &reports, reporters));
+    Ok(all.collect())
 }
 
 /// The name under which the check of an integration stores its state.
@@ -72,37 +75,31 @@ pub(crate) const fn state_name(state: IntegrationState) -> &'static str {
     }
 }
 
-fn shown(row: HealthRow, reporters: Reporters) -> TenantHealth {
-    let state = match row.severity {
+fn shown(tenant: &TenantRow, reports: &Reports, reporters: Reporters) -> TenantHealth {
+    let state = match reports.severity(reporters) {
         Severity::Failing => HealthState::Failing,
         Severity::Warning => HealthState::Warning,
         Severity::Healthy => HealthState::Healthy,
     };
-    let tenant = &row.tenant;
     let mut health = TenantHealth::new(tenant.id, tenant.slug.clone(), state);
-    health.connections = reporters.has_nodes.then_some(row.connections);
-    health.integrations = row.integration_states.len() as u64;
+    health.connections = reporters.has_nodes.then_some(reports.connections);
+    health.integrations = reports.integrations.len() as u64;
     // A suspension stops everything, so it is the only problem.
     match Standing::of(tenant.status, tenant.stop).lockout(tenant.slug.as_str()) {
         Some(lockout) => {
             health.problems = vec![HealthProblem::new(Kind::Suspended, lockout.cause.into())];
         }
         None => {
-            health.active_integrations = count(&row, IntegrationState::Active);
-            health.problems = problems(&row, reporters);
+            health.active_integrations = reports.count(CheckedState::Active, reporters) as u64;
+            health.problems = problems(reports, reporters);
         }
     }
     health
 }
 
-fn count(row: &HealthRow, state: IntegrationState) -> u64 {
-    let states = row.integration_states.iter();
-    states.filter(|name| *name == state_name(state)).count() as u64
-}
-
 /// The problems of an active tenant, the worst first.
-fn problems(row: &HealthRow, reporters: Reporters) -> Vec<HealthProblem> {
-    let integrations = |state, what: &str| match count(row, state) {
+fn problems(reports: &Reports, reporters: Reporters) -> Vec<HealthProblem> {
+    let integrations = |state, what: &str| match reports.count(state, reporters) {
         0 => None,
         1 => Some(format!("1 integration is {what}.")),
         several => Some(format!("{several} integrations are {what}.")),
@@ -114,21 +111,24 @@ fn problems(row: &HealthRow, reporters: Reporters) -> Vec<HealthProblem> {
     let no_worker = "not running, because there is no worker";
     let unconfirmed = "starting, or not checked lately";
     let rejected = "An integration has made dead letters in the last hour.";
-    let template = row.template_error.as_ref();
-    let (near, exceeded) = (listed(&row.near_limits), listed(&row.exceeded_limits));
-    let refused = listed(&row.refusal_reasons);
+    let template = reports.template_error.as_ref();
+    let (near, exceeded) = (
+        listed(&reports.near_limits),
+        listed(&reports.exceeded_limits),
+    );
+    let refused = listed(reports.refusals());
     let all = [
         (Kind::NoReports, said(!reporters.has_nodes, no_reports)),
         (Kind::NoQuorum, said(reporters.lacks_quorum, no_quorum)),
         (
             Kind::NoWorker,
-            integrations(IntegrationState::NoWorker, no_worker),
+            integrations(CheckedState::NoWorker, no_worker),
         ),
         (
             Kind::IntegrationFailing,
-            integrations(IntegrationState::Failing, "failing"),
+            integrations(CheckedState::Failing, "failing"),
         ),
-        (Kind::Dropping, drops(row)),
+        (Kind::Dropping, drops(reports)),
         (
             Kind::TemplateError,
             template.map(|error| format!("Its template cannot be applied: {error}")),
@@ -143,18 +143,21 @@ fn problems(row: &HealthRow, reporters: Reporters) -> Vec<HealthProblem> {
                 format!("Invalid or denied messages were dropped in the last hour: {why}.")
             }),
         ),
-        (Kind::DeadLetters, said(row.has_dead_letters, rejected)),
+        (
+            Kind::DeadLetters,
+            said(reports.has_dead_letters(), rejected),
+        ),
         (
             Kind::IntegrationBehind,
-            said(row.is_integration_behind, behind),
+            said(reports.is_integration_behind(reporters), behind),
         ),
         (
             Kind::IntegrationPaused,
-            integrations(IntegrationState::Paused, "paused"),
+            integrations(CheckedState::Paused, "paused"),
         ),
         (
             Kind::IntegrationUnconfirmed,
-            integrations(IntegrationState::Starting, unconfirmed),
+            integrations(CheckedState::Starting, unconfirmed),
         ),
         (
             Kind::NearLimit,
@@ -167,16 +170,16 @@ fn problems(row: &HealthRow, reporters: Reporters) -> Vec<HealthProblem> {
         .collect()
 }
 
-fn drops(row: &HealthRow) -> Option<String> {
-    let by_nodes = listed(&row.drop_reasons);
+fn drops(reports: &Reports) -> Option<String> {
+    let by_nodes = listed(reports.losses());
     let by_nodes =
         by_nodes.map(|reasons| format!("Messages were dropped in the last hour: {reasons}."));
     let lost = || "An integration has lost messages.".to_owned();
-    by_nodes.or_else(|| row.is_integration_dropping.then(lost))
+    by_nodes.or_else(|| reports.is_integration_dropping().then(lost))
 }
 
-fn listed(names: &[String]) -> Option<String> {
-    let mut names: Vec<String> = names.iter().map(|name| format!("`{name}`")).collect();
+fn listed(names: impl IntoIterator<Item: Display>) -> Option<String> {
+    let mut names: Vec<String> = names.into_iter().map(|name| format!("`{name}`")).collect();
     names.sort_unstable();
     (!names.is_empty()).then(|| names.join(", "))
 }

@@ -7,7 +7,7 @@ use tessera_api_types::worker::ConsumerState;
 use tessera_domain::integration::fingerprint_of;
 use tessera_tenancy::NodeResponse;
 
-use crate::check_ins::be_raised_to;
+use crate::check_ins::be_checked_in;
 use crate::clients::AnsweringNode;
 use crate::integrations::body;
 use crate::integrations::mock_worker::MockWorker;
@@ -165,9 +165,8 @@ async fn assert_function_checks_the_view(rig: &Rig) {
         select set_config('tessera.organizations', encode(organization_id, 'hex'), true) from organizations where slug = 'rival';
         set local role tessera_app";
     database.execute(as_rival).await.unwrap();
-    let seen = sqlx::query_scalar(
-        "select found_slug from asked, tessera_tenant_health(ids, null, true, 60)",
-    );
+    let seen =
+        sqlx::query_scalar("select found_slug from asked, tessera_tenant_reports(ids, 80, 60)");
     let seen: Vec<String> = seen.fetch_all(&mut database).await.unwrap();
     assert_eq!(seen, ["foreign"]);
 }
@@ -213,16 +212,22 @@ async fn a_tenant_is_healthy_only_while_nodes_report_and_its_integrations_are_kn
     let mut database = rig.database.owner().await;
     let overdue = "begin; update integrations set check_at = now() - interval '1 min'";
     database.execute(overdue).await.unwrap();
-    let states = "select integration_states::text from integrations, tessera_tenant_health(array[tenant_id], checked_workers, true, 60)";
+    let checks =
+        "select checks -> 0 from integrations, tessera_tenant_reports(array[tenant_id], 80, 60)";
     database
         .execute("set local tessera.platform = 'on'")
         .await
         .unwrap();
-    let states: String = sqlx::query_scalar(states)
+    let check: Value = sqlx::query_scalar(checks)
         .fetch_one(&mut database)
         .await
         .unwrap();
-    assert_eq!(states, r#"["starting"]"#);
+    let overdue_ms = check["overdue_ms"].as_f64().unwrap();
+    assert_eq!(
+        overdue_ms.round(),
+        60_000.0,
+        "the domain takes it for `starting`"
+    );
     database.execute("rollback").await.unwrap();
 
     worker.be_silent_for(&rig, 6).await;
@@ -272,7 +277,7 @@ async fn an_integration_that_delivers_late_is_a_warning_until_it_has_caught_up()
 async fn a_live_node_counts_only_while_its_check_ins_say_that_it_serves() {
     let rig = Rig::start().await;
     rig.tenant_of(&rig.organization("corp").await, "acme").await;
-    be_raised_to(&rig, 6).await;
+    be_checked_in(&rig).await;
     let _node = live_node(&rig).await;
     for (change, expected) in [
         (
