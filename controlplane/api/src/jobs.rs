@@ -44,10 +44,11 @@ enum Job {
     RollOutTemplates,
     ResealTemplates,
     PushLabels,
+    PushDefaults,
 }
 
 impl Job {
-    const ALL: [Self; 12] = [
+    const ALL: [Self; 13] = [
         Self::EndOverrides,
         Self::PurgeDeletedTenants,
         Self::Prune,
@@ -60,6 +61,7 @@ impl Job {
         Self::RollOutTemplates,
         Self::ResealTemplates,
         Self::PushLabels,
+        Self::PushDefaults,
     ];
 
     /// The name of its row. Control planes of different versions must agree on it.
@@ -77,6 +79,7 @@ impl Job {
             Self::RollOutTemplates => "roll_out_templates",
             Self::ResealTemplates => "reseal_templates",
             Self::PushLabels => "push_labels",
+            Self::PushDefaults => "push_defaults",
         }
     }
 
@@ -89,6 +92,7 @@ impl Job {
             | Self::FinishConversions
             | Self::RollOutTemplates
             | Self::PushLabels
+            | Self::PushDefaults
             | Self::EnforceSpendLimits => Duration::from_secs(1),
             Self::Prune
             | Self::ResealSecondFactors
@@ -122,6 +126,7 @@ impl Job {
             Self::RollOutTemplates => rollout::step(tx, app).await,
             Self::ResealTemplates => templates::recovery::reseal(tx, app).await,
             Self::PushLabels => tx.push_some_labels().await,
+            Self::PushDefaults => tx.push_some_defaults().await,
         }
     }
 }

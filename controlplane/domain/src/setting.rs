@@ -4,7 +4,7 @@ use tessera_tenancy::{SETTINGS, SettingRow, SettingValues};
 
 use crate::text::{Violation, member};
 
-/// Sets what a body names under `/settings`; `None` gives a setting the value that a new tenant has.
+/// Sets what a body names under `/settings`; `None` lets a setting follow its default.
 pub fn set(settings: &mut SettingValues, name: &str, value: Option<&str>) -> Result<(), Violation> {
     let pointer = member("/settings", name);
     let Some(row) = SettingRow::named(name) else {

@@ -180,11 +180,10 @@ pub use snapshot::SnapshotReader;
 pub use store::{Savepoint, Store, StoreOptions, Tx, View};
 pub use template_rollouts::{RolloutCounts, TemplateFailureRow};
 pub use templates::TemplateRow;
-pub use tenant_health::{FoundTenant, HealthRow, HealthStep, Reporters, Severity};
+pub use tenant_health::{ReportedTenant, ReportsPage};
 pub use tenant_search::TenantFilter;
 pub use tenants::{
-    CreateTenantError, TenantDefaults, TenantNew, TenantRef, TenantRow, TenantTemplate,
-    TenantUpdate,
+    CreateTenantError, TenantNew, TenantRef, TenantRow, TenantTemplate, TenantUpdate,
 };
 pub use unknown_tenants::UnknownTenantRow;
 pub use usage::{NearLimitRow, UsageRow, dropped_by_reason};

@@ -3,8 +3,8 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use tessera_tenancy::{
-    Change, ChangeBody, CredentialId, CredentialRecord, LimitValues, ObjectId, Policy, TenantId,
-    TenantRecord,
+    Change, ChangeBody, CredentialId, CredentialRecord, LimitValues, ObjectId, Policy,
+    SettingValues, TenantId, TenantRecord,
 };
 
 use crate::changes::ConfigHeadRow;
@@ -128,7 +128,7 @@ impl SnapshotReader {
                 status: effective_status(status_of(&row.status)?, row.is_stopped),
                 limits: effective_limits(&granted, &overrides_of(row.limits)?, caps),
                 plan: parsed(&row.plan, "plan")?,
-                settings: from_json(row.settings, "settings")?,
+                settings: from_json::<SettingValues>(row.settings, "settings")?.for_nodes(),
                 is_converting: row.is_converting || self.restoring.contains(&row.tenant_id),
             };
             page.push(self.change(&row.tenant_id, ChangeBody::Tenant(record))?);

@@ -16,6 +16,8 @@ use crate::store::Tx;
 
 /// The policy that every tenant starts with, and that its credentials have.
 pub(crate) const ALLOW_ALL: &str = "allow-all";
+/// Tenants that one step of a job announces. All other changes wait for that step.
+const ANNOUNCED_PER_STEP: i64 = 20;
 
 /// A tenant.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -36,7 +38,7 @@ pub struct TenantRow {
     pub organization: Option<OrganizationId>,
     /// The caller's own labels.
     pub labels: BTreeMap<String, String>,
-    /// How it behaves.
+    /// The settings that were chosen.
     pub settings: SettingValues,
     /// Its template.
     pub template: Option<TenantTemplate>,
@@ -78,17 +80,8 @@ pub struct TenantNew {
     pub labels: BTreeMap<String, String>,
     /// Whether a request to delete it is refused.
     pub deletion_protection: bool,
-    /// Which settings and which version of its plan it gets.
-    pub defaults: TenantDefaults,
-}
-
-/// What a tenant begins with.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub enum TenantDefaults {
-    /// The settings of new tenants, and the newest version of its plan.
-    New,
-    /// No settings, and the newest version of its plan. It is restored or adopted, so devices may know its slug already.
-    Recovered,
+    /// It is restored or adopted, so devices may know its slug already.
+    pub is_recovered: bool,
 }
 
 /// How a caller names a tenant.
@@ -229,15 +222,9 @@ impl Tx {
 
     /// Creates a tenant with its policy, and records the change for the nodes. Its plan exists.
     pub async fn create_tenant(&mut self, new: &TenantNew) -> Result<TenantRow, CreateTenantError> {
-        let settings = match new.defaults {
-            TenantDefaults::New => SettingValues::for_new_tenant(),
-            TenantDefaults::Recovered => SettingValues::default(),
-        };
         let statement = sqlx::query!(
-            r#"insert into tenants (tenant_id, slug, plan, organization_id, labels, deletion_protection, settings, had_logins,
-                plan_version)
-            values ($1, $2, $3, $4, $5, $6, $7, $8,
-                (select version from plans where slug = $3))
+            r#"insert into tenants (tenant_id, slug, plan, organization_id, labels, deletion_protection, had_logins, plan_version)
+            values ($1, $2, $3, $4, $5, $6, $7, (select version from plans where slug = $3))
             on conflict (slug) do nothing"#,
             new.id.as_bytes(),
             new.slug.as_str(),
@@ -245,8 +232,7 @@ impl Tx {
             new.organization.as_ref().map(|id| id.as_bytes().as_slice()),
             to_json(&new.labels)?,
             new.deletion_protection,
-            to_json(&settings)?,
-            new.defaults == TenantDefaults::Recovered
+            new.is_recovered
         );
         let inserted = match self.run(statement).await {
             Err(error) if is_about_reserved_slug(&error) => {
@@ -327,7 +313,7 @@ impl Tx {
             slug: tenant.slug,
             plan: tenant.plan,
             limits: quotas.effective(),
-            settings: tenant.settings,
+            settings: tenant.settings.for_nodes(),
             is_converting,
         };
         let number = self.record(id, &ChangeBody::Tenant(record)).await?;
@@ -335,12 +321,30 @@ impl Tx {
             self.renew_assignments(id).await?;
         }
         self.run(sqlx::query!(
-            "update tenants set config_revision = $2 where tenant_id = $1",
+            "update tenants set config_revision = $2, defaults_revision = $2 where tenant_id = $1",
             id.as_bytes(),
             signed(number.0)?
         ))
         .await?;
         Ok(number)
+    }
+
+    /// Announces some tenants whose record on nodes may lack a default. Returns whether there were any.
+    ///
+    /// Those are the tenants that a migration has marked, and those that a control plane of the release before has announced last.
+    pub async fn push_some_defaults(&mut self) -> Result<bool, StoreError> {
+        self.prefer_index_scans().await?;
+        let ids = sqlx::query_scalar!(
+            "select tenant_id from tenants where defaults_revision <> config_revision
+            order by tenant_id limit $1 for update skip locked",
+            ANNOUNCED_PER_STEP
+        );
+        let ids = ids.fetch_all(&mut *self.sql).await?;
+        for id in &ids {
+            self.announce_tenant(TenantId::from_bytes(id_bytes(id)?))
+                .await?;
+        }
+        Ok(!ids.is_empty())
     }
 
     async fn create_policy(&mut self, tenant: TenantId) -> Result<(), StoreError> {

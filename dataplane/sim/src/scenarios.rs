@@ -122,7 +122,7 @@ async fn payloads(device: &mut Device, after: Duration) -> Result<Vec<String>, F
     Ok(messages.iter().map(text).collect())
 }
 
-/// Gives a tenant only these limits, and the settings of a new tenant with these changes.
+/// Gives a tenant only these limits, and the default settings with these changes.
 fn configure(
     tenant: Tenant<'_>,
     limits: &[(LimitCode, u64)],
@@ -132,7 +132,7 @@ fn configure(
         for (code, value) in limits {
             record.limits = record.limits.clone().with(*code, Some(*value));
         }
-        record.settings = SettingValues::for_new_tenant();
+        record.settings = SettingValues::default();
         for (name, word) in settings {
             record
                 .settings

@@ -135,7 +135,7 @@ pub struct NewTenant {
     /// The name of a template of its organization. The tenant has its copies from the start.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub template: Option<String>,
-    /// Settings that differ from those of a new tenant, by name. They must not contradict its template.
+    /// Settings to choose, by name; the others follow their defaults. They must not contradict its template.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     #[schema(value_type = SettingChoices, required = false)]
     pub settings: BTreeMap<String, String>,
@@ -174,7 +174,7 @@ pub struct TenantDefinition {
     /// The name of a template of its organization. The tenant has its copies from the start.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub template: Option<String>,
-    /// Settings that differ from those of a new tenant, by name. They must not contradict its template.
+    /// Settings to choose, by name; the others follow their defaults. They must not contradict its template.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     #[schema(value_type = SettingChoices, required = false)]
     pub settings: BTreeMap<String, String>,

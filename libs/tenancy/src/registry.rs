@@ -7,7 +7,9 @@
 //!
 //! # Upgrades
 //! Values are stored and sent by name. Control planes and nodes of other versions may not know a row:
-//! - If a value was never set, `if_unset` holds. Choose what holds today: no limit, or the present behaviour.
+//! - If a limit was never set, its `if_unset` holds. Choose what holds today, so that an upgrade restricts nobody.
+//! - A setting has one `default`, which all tenants follow that have not chosen. To change it, see
+//!   [`SettingValues::for_nodes`](crate::SettingValues::for_nodes).
 //! - A name that a version does not know is kept for the next version, and has no effect.
 //! - A number above `value_max` counts as `value_max`.
 //!
@@ -37,16 +39,14 @@ pub struct SettingRow {
     pub doc: &'static str,
     /// Its values, in words.
     pub values: &'static [&'static str],
-    /// The value if none was ever set.
-    pub if_unset: &'static str,
-    /// The value with which a tenant is created. It can change between releases without changing stored tenants.
-    pub for_new_tenant: &'static str,
+    /// The value of every tenant that has not chosen one.
+    pub default: &'static str,
 }
 
 settings! {
     /// How messages are distributed within a shared subscription. Connected members are preferred. Ordered groups
     /// (`$oshare`) are always sticky.
-    shared_subscription_strategy: SharedSubscriptionStrategy, if_unset: RoundRobin, values: {
+    shared_subscription_strategy: SharedSubscriptionStrategy, default: RoundRobin, values: {
         /// A random member.
         Random = "random",
         /// Each member in turn.
@@ -56,7 +56,7 @@ settings! {
     }
 
     /// What happens when the queue of a persistent session is full.
-    queue_overflow: QueueOverflow, if_unset: DropOldest, values: {
+    queue_overflow: QueueOverflow, default: DropOldest, values: {
         /// The oldest messages are dropped.
         DropOldest = "drop_oldest",
         /// The new message is dropped.
@@ -66,7 +66,7 @@ settings! {
         RefusePublisher = "refuse_publisher",
     }
     /// The MQTT versions that clients can use. Others get CONNACK 0x84 (MQTT 3: 0x01).
-    protocol_versions: ProtocolVersions, if_unset: All, values: {
+    protocol_versions: ProtocolVersions, default: All, values: {
         /// 3.1, 3.1.1 and 5.
         All = "all",
         /// 3.1 and 3.1.1.
@@ -78,7 +78,7 @@ settings! {
     }
     /// The highest QoS for publishing and subscribing. A message with a higher QoS ends the connection with 0x9B
     /// (MQTT 3: it is acknowledged and dropped).
-    maximum_qos: MaximumQos, if_unset: ExactlyOnce, values: {
+    maximum_qos: MaximumQos, default: ExactlyOnce, values: {
         /// QoS 0.
         AtMostOnce = "0",
         /// QoS 1.
@@ -88,35 +88,35 @@ settings! {
     }
     /// Whether clients can publish retained messages. If not, doing so ends the connection with 0x9A (MQTT 3: it is
     /// acknowledged and dropped).
-    retain_available: RetainAvailable, if_unset: Yes, values: {
+    retain_available: RetainAvailable, default: Yes, values: {
         /// Allowed.
         Yes = "yes",
         /// Not allowed.
         No = "no",
     }
     /// Whether new subscriptions can use wildcards. If not, they get SUBACK 0xA2 (MQTT 3: 0x80).
-    wildcard_subscriptions_available: WildcardSubscriptionsAvailable, if_unset: Yes, values: {
+    wildcard_subscriptions_available: WildcardSubscriptionsAvailable, default: Yes, values: {
         /// Allowed.
         Yes = "yes",
         /// Not allowed.
         No = "no",
     }
     /// Whether new subscriptions can be shared. If not, they get SUBACK 0x9E (MQTT 3: 0x80).
-    shared_subscriptions_available: SharedSubscriptionsAvailable, if_unset: Yes, values: {
+    shared_subscriptions_available: SharedSubscriptionsAvailable, default: Yes, values: {
         /// Allowed.
         Yes = "yes",
         /// Not allowed.
         No = "no",
     }
     /// Whether new subscriptions can have an identifier. If not, they get SUBACK 0xA1.
-    subscription_ids_available: SubscriptionIdsAvailable, if_unset: Yes, values: {
+    subscription_ids_available: SubscriptionIdsAvailable, default: Yes, values: {
         /// Allowed.
         Yes = "yes",
         /// Not allowed.
         No = "no",
     }
     /// Whether clients are slowed down or refused above a rate limit, and while the broker is busy or out of disk space.
-    over_rate: OverRate, if_unset: Refuse, for_new_tenant: Wait, values: {
+    over_rate: OverRate, default: Wait, values: {
         /// A CONNECT is refused. After a second, QoS 1 and 2 of MQTT 5 are refused, and QoS 0 is dropped.
         Refuse = "refuse",
         /// Messages and CONNECTs wait, because most clients never repeat what was refused.
@@ -124,7 +124,7 @@ settings! {
     }
     /// Which authentication methods can take over a session with the same username. Others get CONNACK 0x85
     /// (MQTT 3: 0x02).
-    session_handover: SessionHandover, if_unset: CredentialsAndAuthorities, values: {
+    session_handover: SessionHandover, default: CredentialsAndAuthorities, values: {
         /// None: only the credential, issuer, authority or login webhook that began a session.
         SameLogin = "same_login",
         /// Credentials and certificate authorities.
@@ -134,14 +134,14 @@ settings! {
     }
     /// What happens when a policy allows only some of a subscription's topics. Such a shared subscription is always
     /// refused.
-    wide_subscriptions: WideSubscriptions, if_unset: Refuse, values: {
+    wide_subscriptions: WideSubscriptions, default: Refuse, values: {
         /// It gets SUBACK 0x87 (MQTT 3: 0x80).
         Refuse = "refuse",
         /// It is granted, and gets only the messages that the policy allows, as in mosquitto.
         Filter = "filter",
     }
     /// Records when clients connect and disconnect, and when each was last seen.
-    event_log: EventLog, if_unset: Off, values: {
+    event_log: EventLog, default: Off, values: {
         /// Events go only to webhooks, from memory. Switching the log off removes it.
         Off = "off",
         /// Events of later connections are stored, and also published below `$SYS/events/`.
@@ -149,7 +149,7 @@ settings! {
     }
     /// How many QoS 1 and 2 messages a client is sent before it must acknowledge one. With `auto`, only their size
     /// and the client's Receive Maximum apply. Choose a number for constrained MQTT 3 devices.
-    max_inflight: MaxInflight, if_unset: Auto, values: {
+    max_inflight: MaxInflight, default: Auto, values: {
         /// Up to 8,192 small messages, or 8 MiB.
         Auto = "auto",
         /// One message.
@@ -167,7 +167,7 @@ settings! {
     }
     /// Whether messages of QoS 0 wait in the backlog of an integration. With `live`, they are dropped and counted
     /// while the integration is paused, restarts or cannot keep up.
-    integration_qos0: IntegrationQos0, if_unset: Live, for_new_tenant: Queue, values: {
+    integration_qos0: IntegrationQos0, default: Queue, values: {
         /// They are not stored, and reach only a consumer that is connected and has room.
         Live = "live",
         /// They are stored like messages of QoS 1, and count for the same limits.

@@ -7,9 +7,12 @@ use serde_json::Value;
 
 use crate::registry::{SETTINGS, SettingRow, TenantSettings};
 
-/// The settings that were set, by name.
+/// The settings whose default is another than in the release before. Its nodes have the former one built in.
+const NEW_DEFAULTS: [&str; 2] = ["over_rate", "integration_qos0"];
+
+/// The settings that were chosen, by name.
 ///
-/// One that is missing is as its row in the registry says. A name or value that this version does not know is kept,
+/// One that is missing follows its default. A name or value that this version does not know is kept,
 /// and has no effect.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Deserialize)]
 #[serde(transparent)]
@@ -24,33 +27,36 @@ pub struct UnknownValue {
 }
 
 impl SettingValues {
-    /// The settings with which a tenant is created.
-    pub fn for_new_tenant() -> Self {
-        TenantSettings::from_words(|name| Some(SettingRow::named(name)?.for_new_tenant)).into()
-    }
-
-    /// Whether nothing was set.
+    /// Whether nothing was chosen.
     pub fn is_empty(&self) -> bool {
         self.0.is_empty()
     }
 
-    /// Sets one setting to a value in words; `None` gives it the value of a new tenant.
+    /// Chooses a value in words. It stays when the default changes, also if it is the default now. `None` ends the choice.
     pub fn set(
         &mut self,
         setting: &'static SettingRow,
         word: Option<&str>,
     ) -> Result<(), UnknownValue> {
-        let word = word.unwrap_or(setting.for_new_tenant);
-        if !setting.values.contains(&word) {
-            return Err(UnknownValue { setting });
-        }
-        // A value that holds anyway is not stored. So a node that does not know the setting does not receive it.
-        if word == setting.if_unset {
-            self.0.remove(setting.name);
-        } else {
-            self.0.insert(setting.name.to_owned(), word.into());
-        }
+        match word {
+            Some(word) if !setting.values.contains(&word) => return Err(UnknownValue { setting }),
+            Some(word) => self.0.insert(setting.name.to_owned(), word.into()),
+            None => self.0.remove(setting.name),
+        };
         Ok(())
+    }
+
+    /// What nodes are told: the choices, and the defaults that a node of the release before does not know.
+    ///
+    /// Nodes keep what they were told. So a default that changes needs its name in `NEW_DEFAULTS`, and a migration that sets
+    /// `defaults_revision` to -1 for the tenants that follow it.
+    #[must_use]
+    pub fn for_nodes(mut self) -> Self {
+        for row in NEW_DEFAULTS.into_iter().filter_map(SettingRow::named) {
+            let value = self.0.entry(row.name.to_owned());
+            value.or_insert_with(|| row.default.into());
+        }
+        self
     }
 
     /// The value of every setting.
@@ -88,10 +94,11 @@ impl Serialize for SettingValues {
     }
 }
 
+/// Chooses the values that are not the default.
 impl From<TenantSettings> for SettingValues {
     fn from(settings: TenantSettings) -> Self {
         let all = SETTINGS.iter().zip(settings.words());
-        let set = all.filter(|(row, word)| row.if_unset != *word);
+        let set = all.filter(|(row, word)| row.default != *word);
         Self(
             set.map(|(row, word)| (row.name.to_owned(), word.into()))
                 .collect(),
@@ -111,33 +118,36 @@ mod tests {
     #[test]
     fn every_value_is_set_by_its_word_and_reads_back() {
         for (at, row) in SETTINGS.iter().enumerate() {
-            assert!(row.values.contains(&row.if_unset));
+            assert!(row.values.contains(&row.default));
             assert_eq!(SettingRow::named(row.name), Some(row));
             for word in row.values {
                 let mut values = SettingValues::default();
                 values.set(row, Some(word)).unwrap();
-                assert_eq!(values.is_empty(), *word == row.if_unset);
+                assert!(!values.is_empty(), "the default can be chosen too");
                 let settings = values.effective();
                 assert_eq!(settings.words()[at], *word);
-                assert_eq!(SettingValues::from(settings), values);
+                assert_eq!(SettingValues::from(settings).effective(), settings);
                 assert_eq!(read(&serde_json::to_string(&values).unwrap()), values);
                 let whole = serde_json::to_value(settings).unwrap();
                 assert_eq!(whole[row.name], *word, "REST names every setting");
                 assert_eq!(whole.as_object().unwrap().len(), SETTINGS.len());
                 values.set(row, None).unwrap();
-                assert_eq!(values.effective().words()[at], row.for_new_tenant);
+                assert!(values.is_empty());
+                assert_eq!(values.effective().words()[at], row.default);
             }
         }
     }
 
     #[test]
-    fn a_new_tenant_has_the_new_defaults_and_a_stored_one_keeps_its_behaviour() {
+    fn nodes_are_told_the_choices_and_the_defaults_that_have_changed() {
         assert_eq!(
-            SettingValues::for_new_tenant(),
+            read("{}").for_nodes(),
             read(r#"{"over_rate":"wait","integration_qos0":"queue"}"#)
         );
-        assert_eq!(read("{}").effective().integration_qos0.as_str(), "live");
-        assert_eq!(read("{}").effective().over_rate.as_str(), "refuse");
+        assert_eq!(
+            read(r#"{"over_rate":"refuse","event_log":"off"}"#).for_nodes(),
+            read(r#"{"over_rate":"refuse","event_log":"off","integration_qos0":"queue"}"#)
+        );
     }
 
     #[test]

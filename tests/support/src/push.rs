@@ -3,8 +3,8 @@
 use tessera_config::{Config, PushStream};
 use tessera_tenancy::{
     Change, ChangeBody, CredentialRecord, CredentialSecret, Frame, FrameKey, GeneratedSecret,
-    LimitValues, Policy, PushEnvelope, Revision, ServerKey, TenantId, TenantRecord, TenantSettings,
-    TenantStatus, TimelineId,
+    IntegrationQos0, LimitValues, OverRate, Policy, PushEnvelope, Revision, ServerKey, TenantId,
+    TenantRecord, TenantSettings, TenantStatus, TimelineId,
 };
 
 const NONCE: &str = "0123456789abcdef0123456789abcdef";
@@ -102,6 +102,15 @@ pub fn tenant_record(slug: &str, plan: &str, limits: LimitValues) -> TenantRecor
         limits,
         settings: TenantSettings::default().into(),
         is_converting: false,
+    }
+}
+
+/// The settings of a tenant that has chosen to be refused or dropped rather than to wait. A test then sees a limit at once.
+pub fn impatient_settings() -> TenantSettings {
+    TenantSettings {
+        over_rate: OverRate::Refuse,
+        integration_qos0: IntegrationQos0::Live,
+        ..TenantSettings::default()
     }
 }
 

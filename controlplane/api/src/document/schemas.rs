@@ -333,7 +333,7 @@ fn settings() -> Value {
     let setting = |row: &SettingRow| {
         let mut schema = named_schema(row.type_name);
         schema["description"] = row.doc.into();
-        schema["default"] = row.for_new_tenant.into();
+        schema["default"] = row.default.into();
         (row.name.to_owned(), schema)
     };
     json!({

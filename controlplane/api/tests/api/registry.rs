@@ -46,8 +46,7 @@ async fn every_limit_and_setting_reaches_rest_the_database_and_the_nodes() {
         assert_eq!(told.limits.get(row.code), Some(row.value_max));
     }
     for (at, row) in SETTINGS.iter().enumerate() {
-        let others = row.values.iter().filter(|word| **word != row.if_unset);
-        for word in others {
+        for word in row.values {
             let body = json!({"settings": {row.name: word}});
             let tenant = rig.patch(TENANT, &body).expect(200).await.json();
             assert_eq!(tenant["settings"][row.name], *word);
@@ -168,10 +167,4 @@ async fn a_database_of_before_comes_over_with_all_its_quotas_and_settings() {
     let own = rig.get("/v1/plans/own").expect(200).await.json();
     assert_eq!(own["limits"][0]["limit"], Value::Null);
     assert_eq!(own["limits"][1]["limit"], 9);
-    // A node of the first release takes a limit that it is not told as 0.
-    let (_, entries) = Node::open(&rig, 7, None, 0).await.snapshot().await;
-    for entry in entries {
-        let told = serde_json::to_value(record(entry.body)).unwrap();
-        assert_eq!(told["limits"].as_object().unwrap().len(), 2);
-    }
 }

@@ -4,6 +4,7 @@
 use std::fs;
 use std::path::{Path, PathBuf};
 use std::process::Command;
+use std::time::Duration;
 
 use reqwest::Method;
 use serde_json::{Value, json};
@@ -75,6 +76,30 @@ async fn the_database_of_the_third_release_keeps_its_people_and_bills_too() {
 #[tokio::test]
 async fn the_database_of_the_fourth_release_keeps_its_second_factor_invoice_and_secrets_too() {
     start_and_check_secrets("d0131bd2").await;
+}
+
+#[tokio::test]
+async fn a_tenant_of_the_fourth_release_queues_qos_0_and_its_nodes_are_told() {
+    let (rig, _) = start_on_recorded("d0131bd2").await;
+    let works = rig.get("/v1/tenants/works").expect(200).await;
+    assert_eq!(works.field("/settings/integration_qos0"), "queue");
+
+    // A node that has the record of that release takes no snapshot, so it needs a change.
+    let told = "select exists (select from config_changes
+        where body ->> 'slug' = 'works' and body #>> '{settings, integration_qos0}' = 'queue')";
+    let mut owner = rig.database.owner().await;
+    let waiting = async {
+        while !sqlx::query_scalar::<_, bool>(told)
+            .fetch_one(&mut owner)
+            .await
+            .unwrap()
+        {
+            tokio::time::sleep(Duration::from_millis(100)).await;
+        }
+    };
+    tokio::time::timeout(Duration::from_secs(120), waiting)
+        .await
+        .unwrap();
 }
 
 /// The copies of the template's integration are among those whose secrets the workers get.
@@ -157,18 +182,37 @@ async fn assert_people_and_bills(rig: &Rig, secrets: &Value, invoice_total: u64)
     read("members").refused(403, "forbidden").await;
 }
 
-/// Like [`start_on`], for a release that `make-cluster` has recorded. Compares all its recorded answers with those of today.
-async fn start_and_compare(release: &str) -> (Rig, Value) {
+/// Like [`start_on`], for a release that `make-cluster` has recorded.
+async fn start_on_recorded(release: &str) -> (Rig, Value) {
     let dump = tempfile::NamedTempFile::new().unwrap();
     fs::write(&dump, unpacked(&format!("{release}/database.sql.gz"))).unwrap();
-    let (rig, secrets) = start_on(release, dump.path()).await;
+    start_on(release, dump.path()).await
+}
+
+/// No recorded tenant has chosen `refuse` or `live`. One that had either follows the default now, and so has new revisions.
+fn follow_defaults(tenant: &mut Value) {
+    let settings = &mut tenant["settings"];
+    let before = settings.clone();
+    settings["over_rate"] = "wait".into();
+    settings["integration_qos0"] = "queue".into();
+    if *settings != before {
+        let tenant = tenant.as_object_mut().unwrap();
+        tenant.retain(|name, _| !["revision", "config_revision"].contains(&name.as_str()));
+    }
+}
+
+/// Like [`start_on_recorded`]. Compares all recorded answers with those of today.
+async fn start_and_compare(release: &str) -> (Rig, Value) {
+    let (rig, secrets) = start_on_recorded(release).await;
 
     // The statement that creates an integration's table has gained two columns at its end.
     let answers = unpacked(&format!("{release}/answers.json.gz")).replace(
         r"properties jsonb\n);",
         r"properties jsonb,\n  tenant text,\n  tenant_id text\n);",
     );
-    let answers: Value = serde_json::from_str(&answers).unwrap();
+    let mut answers: Value = serde_json::from_str(&answers).unwrap();
+    let tenants = answers["/v1/tenants"]["data"].as_array_mut().unwrap();
+    tenants.iter_mut().for_each(follow_defaults);
     for (path, released) in answers.as_object().unwrap() {
         let now = rig.get(path).expect(200).await.json();
         assert!(

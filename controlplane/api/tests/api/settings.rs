@@ -3,11 +3,10 @@
 use reqwest::Method;
 use serde_json::{Value, json};
 use tessera_tenancy::{
-    ChangeBody, ClusterLevel, QueueOverflow, SettingValues, SharedSubscriptionStrategy,
-    TenantRecord, TenantSettings,
+    ChangeBody, QueueOverflow, SettingValues, SharedSubscriptionStrategy, TenantRecord,
+    TenantSettings,
 };
 
-use crate::clients::be_live;
 use crate::push::Node;
 use crate::rig::{Rig, TestResponse};
 
@@ -42,7 +41,7 @@ async fn an_owner_sets_how_its_tenant_behaves_and_nodes_are_told() {
     let (_, entries) = node.snapshot().await;
     assert_eq!(
         record(entries[0].body.clone()).settings,
-        SettingValues::for_new_tenant()
+        SettingValues::default().for_nodes()
     );
 
     let owners = |body: &Value| {
@@ -77,7 +76,7 @@ async fn an_owner_sets_how_its_tenant_behaves_and_nodes_are_told() {
     let both = TenantSettings {
         shared_subscription_strategy: SharedSubscriptionStrategy::Sticky,
         queue_overflow: QueueOverflow::RefusePublisher,
-        ..SettingValues::for_new_tenant().effective()
+        ..TenantSettings::default()
     };
     assert_eq!(record(node.change().await.body).settings.effective(), both);
     let mut late = Node::open(&rig, 8, None, 0).await;
@@ -108,7 +107,7 @@ async fn an_owner_sets_how_its_tenant_behaves_and_nodes_are_told() {
     assert_eq!(settings(&owners(&back).expect(200).await), defaults);
     assert_eq!(
         record(node.change().await.body).settings,
-        SettingValues::for_new_tenant()
+        SettingValues::default().for_nodes()
     );
 }
 
@@ -158,26 +157,62 @@ async fn settings_are_refused_to_those_who_may_not_and_by_their_place() {
     }
 }
 
+/// What the database has of a tenant's settings.
+async fn chosen(rig: &Rig, slug: &str) -> Value {
+    let query = sqlx::query_scalar("select settings from tenants where slug = $1").bind(slug);
+    let mut owner = rig.database.owner().await;
+    query.fetch_one(&mut owner).await.unwrap()
+}
+
 #[tokio::test]
-async fn new_tenants_get_the_new_defaults_and_a_stored_one_adopts_them_with_null() {
-    let stored = "insert into plans (slug) values ('free');
-        insert into tenants (tenant_id, slug, plan) values (decode(repeat('0a', 16), 'hex'), 'acme', 'free')";
-    let rig = Rig::start_upgraded_from(35, stored).await;
-    let (former, new) = (
-        json!(TenantSettings::default()),
-        json!(SettingValues::for_new_tenant().effective()),
-    );
-    let corp = rig.organization("corp").await;
-    let body = json!({"plan": "free", "organization": "corp"});
-    be_live(&rig, 7, Some(ClusterLevel(4))).await;
-    for (slug, caller) in [("by-platform", &rig.admin), ("by-customer", &corp.key)] {
-        let call = rig.call(Method::PUT, &format!("/v1/tenants/{slug}"));
-        assert_eq!(
-            settings(&call.by(caller).json(&body).expect(201).await),
-            new
-        );
+async fn only_a_choice_is_stored_and_the_default_can_be_chosen() {
+    let rig = Rig::start().await;
+    rig.tenant("acme").await;
+    assert_eq!(chosen(&rig, "acme").await, json!({}));
+    let choices = json!({"over_rate": "wait", "queue_overflow": "drop_oldest"});
+    let choosing = rig.patch(PATH, &json!({"settings": choices}));
+    choosing.expect(200).await;
+    assert_eq!(chosen(&rig, "acme").await, choices);
+    let following = rig.patch(PATH, &json!({"settings": {"over_rate": null}}));
+    following.expect(200).await;
+    let left = json!({"queue_overflow": "drop_oldest"});
+    assert_eq!(chosen(&rig, "acme").await, left);
+}
+
+#[tokio::test]
+async fn an_upgrade_keeps_the_choices_that_are_proven_and_lets_all_others_follow() {
+    let rig = Rig::start_upgraded_from(62, include_str!("settings/before_choices.sql")).await;
+    for (slug, expected) in [
+        ("old", json!({})),
+        ("new", json!({})),
+        ("sticky", json!({"shared_subscription_strategy": "sticky"})),
+        (
+            "patched",
+            json!({"over_rate": "refuse", "event_log": "off"}),
+        ),
+        ("adopting", json!({"over_rate": "wait"})),
+        ("created", json!({"integration_qos0": "live"})),
+        (
+            "managed",
+            json!({"over_rate": "refuse", "maximum_qos": "2"}),
+        ),
+    ] {
+        assert_eq!(chosen(&rig, slug).await, expected, "{slug}");
     }
-    assert_eq!(settings(&rig.put(PATH, &body).expect(200).await), former);
-    let reset = rig.patch(PATH, &json!({"settings": {"over_rate": null}}));
-    assert_eq!(reset.expect(200).await.field("/settings/over_rate"), "wait");
+}
+
+#[tokio::test]
+async fn a_tenant_that_the_former_control_plane_has_announced_is_announced_again_with_the_defaults()
+{
+    let rig = Rig::start().await;
+    rig.tenant("acme").await;
+    let mut node = Node::open(&rig, 7, None, 0).await;
+    node.snapshot().await;
+    rig.execute("update tenants set config_revision = config_revision + 100")
+        .await;
+    let told = json!(record(node.change().await.body).settings);
+    assert_eq!(
+        told,
+        json!({"over_rate": "wait", "integration_qos0": "queue"})
+    );
 }

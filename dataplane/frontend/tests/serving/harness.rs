@@ -17,7 +17,7 @@ use tessera_tenancy::{
     TenantSettings, TenantStatus,
 };
 pub(crate) use tessera_test_support::push::server_key;
-use tessera_test_support::push::{Push, credential_record, tenant_record};
+use tessera_test_support::push::{Push, credential_record, impatient_settings, tenant_record};
 use tokio::task::JoinHandle;
 use tokio_util::sync::CancellationToken;
 use tokio_util::task::AbortOnDropHandle;
@@ -297,9 +297,9 @@ pub(crate) fn free_but(code: LimitCode, value: u64) -> LimitValues {
     free().with(code, Some(value))
 }
 
-/// The change that gives a tenant these limits.
+/// The change that gives a tenant these limits, above which it has chosen not to wait.
 pub(crate) fn set_tenant(tenant: u8, limits: LimitValues) -> (TenantId, ChangeBody) {
-    set_tenant_with(tenant, limits, TenantSettings::default())
+    set_tenant_with(tenant, limits, impatient_settings())
 }
 
 /// The change that gives a tenant these limits and settings.

@@ -18,6 +18,7 @@ use tessera_tenancy::{
     ChangeBody, CredentialRecord, IntegrationQos0, LimitValues, NodeRequest, NodeRequestId,
     NodeRequestKind, NodeResponse, ObjectId, Policy, TenantId, TenantSettings,
 };
+use tessera_test_support::push::impatient_settings;
 
 use crate::client::{Device, Hello};
 use crate::clock::{TIMEOUT, until_next_check};
@@ -68,7 +69,7 @@ pub(crate) fn delete(tenant: u8) -> (TenantId, ChangeBody) {
 pub(crate) fn queue_qos0(tenant: u8, limits: LimitValues) -> (TenantId, ChangeBody) {
     let settings = TenantSettings {
         integration_qos0: IntegrationQos0::Queue,
-        ..TenantSettings::default()
+        ..impatient_settings()
     };
     set_tenant_with(tenant, limits, settings)
 }

@@ -11,6 +11,7 @@ use tessera_tenancy::{
     Action, ChangeBody, CredentialRecord, Effect, LimitCode, ObjectId, Policy, SessionHandover,
     Statement, TenantId, TenantObject, TenantSettings,
 };
+use tessera_test_support::push::impatient_settings;
 
 use crate::client::{Hello, message, text};
 use crate::harness::{
@@ -131,7 +132,7 @@ pub(crate) fn token_with(username: &str, more: &str) -> String {
 pub(crate) fn between_all_logins() -> TenantSettings {
     TenantSettings {
         session_handover: SessionHandover::AllLogins,
-        ..TenantSettings::default()
+        ..impatient_settings()
     }
 }
 

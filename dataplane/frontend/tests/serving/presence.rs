@@ -11,6 +11,7 @@ use tessera_tenancy::{
     Action, ChangeBody, Effect, EventCursor, EventLog, LimitCode, LimitValues, TenantId,
     TenantSettings,
 };
+use tessera_test_support::push::impatient_settings;
 
 use crate::client::{Device, Hello};
 use crate::clock::until;
@@ -24,7 +25,7 @@ const QOS1: Qos = Qos::AtLeastOnce;
 pub(crate) fn log_on(tenant: u8, limits: LimitValues) -> (TenantId, ChangeBody) {
     let settings = TenantSettings {
         event_log: EventLog::On,
-        ..TenantSettings::default()
+        ..impatient_settings()
     };
     set_tenant_with(tenant, limits, settings)
 }

@@ -5,6 +5,7 @@ use tessera_frontend::DropReason;
 use tessera_mqtt::{Ack, Packet, PacketId, ProtocolVersion, Publish, Qos, ReasonCode, encode};
 use tessera_tenancy::QueueOverflow::{self, DropNewest, DropOldest, RefusePublisher};
 use tessera_tenancy::TenantSettings;
+use tessera_test_support::push::impatient_settings;
 
 use crate::client::{Device, Hello, id, message};
 use crate::clock::step;
@@ -25,7 +26,7 @@ fn set_overflow(harness: Harness, queue_overflow: QueueOverflow) -> Harness {
     let limits = free_but(tessera_tenancy::LimitCode::PublishesPerSecond, 1_000_000);
     let settings = TenantSettings {
         queue_overflow,
-        ..TenantSettings::default()
+        ..impatient_settings()
     };
     harness.change(set_tenant_with(ACME, limits, settings));
     harness

@@ -4,6 +4,7 @@ mod overflow;
 mod sharing;
 
 use tessera_tenancy::{LimitCode, QueueOverflow, SharedSubscriptionStrategy, TenantSettings};
+use tessera_test_support::push::impatient_settings;
 
 use crate::harness::{Harness, free_but, set_tenant_with};
 
@@ -16,13 +17,13 @@ fn set(harness: &Harness, tenant: u8, settings: TenantSettings) {
 fn overflowing(queue_overflow: QueueOverflow) -> TenantSettings {
     TenantSettings {
         queue_overflow,
-        ..TenantSettings::default()
+        ..impatient_settings()
     }
 }
 
 fn shared(shared_subscription_strategy: SharedSubscriptionStrategy) -> TenantSettings {
     TenantSettings {
         shared_subscription_strategy,
-        ..TenantSettings::default()
+        ..impatient_settings()
     }
 }

@@ -25,7 +25,7 @@ use tessera_tenancy::{
 };
 use tessera_test_support::client::PacketClient;
 use tessera_test_support::frontend::start_without_threads;
-use tessera_test_support::push::{Push, credential_record, tenant_record};
+use tessera_test_support::push::{Push, credential_record, impatient_settings, tenant_record};
 use tokio::io::{
     AsyncBufReadExt as _, AsyncRead, AsyncReadExt as _, AsyncWrite, AsyncWriteExt as _, BufReader,
 };
@@ -431,7 +431,10 @@ pub(super) fn credential(name: &str, policy: Policy) -> ChangeBody {
 }
 
 fn tenant(slug: &str) -> TenantRecord {
-    tenant_record(slug, "dev", LimitValues::UNSET)
+    TenantRecord {
+        settings: impatient_settings().into(),
+        ..tenant_record(slug, "dev", LimitValues::UNSET)
+    }
 }
 
 pub(super) fn credential_id(name: &str) -> CredentialId {

@@ -125,7 +125,7 @@ pub(super) fn of_setting(name: &str, version: ProtocolVersion) -> Option<Probe> 
         "subscription_ids_available" => (Feature::SubscriptionId, "no", [Code(0xA1), Nothing]),
         "shared_subscription_strategy" => (Feature::MembersTakeTurns, "sticky", [Less; 2]),
         "queue_overflow" => (Feature::FullQueueDrops, "refuse_publisher", STORE),
-        "over_rate" => (Feature::OverRateDrops, "wait", SLOW),
+        "over_rate" => (Feature::OverRateWaits, "refuse", [Less; 2]),
         "session_handover" => (Feature::Handover, "same_login", [Code(0x85); 2]),
         "wide_subscriptions" => (Feature::WideIsRefused, "filter", [Less; 2]),
         "event_log" => (Feature::NoEventTopics, "on", [Less; 2]),

@@ -22,7 +22,7 @@ pub(super) enum Feature {
     SubscriptionId,
     MembersTakeTurns,
     FullQueueDrops,
-    OverRateDrops,
+    OverRateWaits,
     ManyInFlight,
     Handover,
     WideIsRefused,
@@ -34,7 +34,7 @@ impl Feature {
     pub(super) const fn limit(self) -> Option<LimitCode> {
         match self {
             Self::FullQueueDrops => Some(LimitCode::QueueMessages),
-            Self::OverRateDrops => Some(LimitCode::ClientPublishesPerSecond),
+            Self::OverRateWaits => Some(LimitCode::ClientPublishesPerSecond),
             Self::Version
             | Self::Qos2
             | Self::Retain
@@ -123,11 +123,11 @@ impl Feature {
                 )?;
                 Err(Failure::Stopped(Stop::Less))
             }
-            Self::OverRateDrops => {
+            Self::OverRateWaits => {
                 prepared(device.subscribe(name, Qos::AtMostOnce).await)?;
                 prepared(device.send(vec![unacknowledged(name, 1)?; 6]).await)?;
-                let arrived = device.messages_after(Duration::from_secs(5)).await?;
-                passes_if(arrived < 6, Stop::Slow)
+                let arrived = device.messages_after(Duration::from_secs(8)).await?;
+                passes_if(arrived == 6, Stop::Less)
             }
         }
     }

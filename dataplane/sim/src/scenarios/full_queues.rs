@@ -5,6 +5,7 @@ use std::num::NonZeroU16;
 use tessera_mqtt::Qos::{AtLeastOnce, ExactlyOnce};
 use tessera_mqtt::{Ack, PacketId, ReasonCode};
 use tessera_tenancy::{QueueOverflow, TenantSettings};
+use tessera_test_support::push::impatient_settings;
 use tokio::time::Instant;
 
 use super::*;
@@ -23,7 +24,7 @@ async fn filled(tenant: Tenant<'_>) -> Result<(Device, Device), Failure> {
     tenant.set(|record| {
         let settings = TenantSettings {
             queue_overflow: QueueOverflow::RefusePublisher,
-            ..TenantSettings::default()
+            ..impatient_settings()
         };
         record.settings = settings.into();
         Ok(())

@@ -5,6 +5,7 @@ use std::time::Duration;
 
 use futures_util::future::{join, join3};
 use tessera_tenancy::{ChangeBody, LimitCode, QueueOverflow, TenantSettings};
+use tessera_test_support::push::impatient_settings;
 use tokio::time::{sleep, timeout};
 
 use crate::contract::{Act, Clause, Event, History, Micros, Rules, check};
@@ -203,7 +204,7 @@ async fn overfill_queue(world: &Arc<World>) -> Result<(), Refused> {
         .with(LimitCode::QueueMessages, Some(devices::QUEUE_MESSAGES));
     let settings = TenantSettings {
         queue_overflow: QueueOverflow::RefusePublisher,
-        ..TenantSettings::default()
+        ..impatient_settings()
     };
     record.settings = settings.into();
     for process in world.nodes.iter().filter_map(|node| node.process()) {

@@ -10,6 +10,7 @@ use tessera_tenancy::{
     FrameKey, GeneratedSecret, LimitCode, LimitValues, Policy, PushEnvelope, Revision, SecretKind,
     ServerKey, TenantId, TenantRecord, TenantSettings, TenantStatus, TimelineId,
 };
+use tessera_test_support::push::impatient_settings;
 
 use super::plan::Plan;
 use crate::contract::Tenant;
@@ -91,7 +92,7 @@ pub(crate) fn config(disk: &MemoryDisk, plan: &Plan) -> Result<Config, Refused> 
         } else {
             EventLog::Off
         },
-        ..TenantSettings::default()
+        ..impatient_settings()
     };
     let mut changes = Vec::new();
     for tenant in all(plan).chain(idle(plan)) {
@@ -173,7 +174,7 @@ pub(crate) fn record(tenant: Tenant) -> Result<TenantRecord, Refused> {
         status: TenantStatus::Active,
         plan: "free".parse()?,
         limits,
-        settings: TenantSettings::default().into(),
+        settings: impatient_settings().into(),
         is_converting: false,
     })
 }

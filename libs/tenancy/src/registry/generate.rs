@@ -30,7 +30,7 @@ macro_rules! limits {
 macro_rules! settings {
     ($(
         $(#[doc = $doc:literal])+
-        $name:ident: $Choice:ident, if_unset: $if_unset:ident, $(for_new_tenant: $for_new_tenant:ident,)? values: {
+        $name:ident: $Choice:ident, default: $default:ident, values: {
             $($(#[doc = $value_doc:literal])+ $Value:ident = $word:literal,)+
         }
     )+) => {
@@ -44,8 +44,7 @@ macro_rules! settings {
                 type_name: stringify!($Choice),
                 doc: concat!($($doc),+).trim_ascii(),
                 values: &[$($word),+],
-                if_unset: choices::$Choice::$if_unset.as_str(),
-                for_new_tenant: [$(choices::$Choice::$for_new_tenant,)? choices::$Choice::$if_unset][0].as_str(),
+                default: choices::$Choice::$default.as_str(),
             },)+
         ];
 
@@ -63,7 +62,7 @@ macro_rules! settings {
             }
 
             /// Takes the word of each setting from `word_of`, by name. If there is none, or one that this version
-            /// does not know, the setting has the value for when none was ever set.
+            /// does not know, the setting has its default.
             pub fn from_words<'a>(word_of: impl Fn(&str) -> Option<&'a str>) -> Self {
                 Self {
                     $($name: word_of(stringify!($name))
@@ -102,7 +101,7 @@ macro_rules! settings {
 
                 impl Default for $Choice {
                     fn default() -> Self {
-                        Self::$if_unset
+                        Self::$default
                     }
                 }
             )+

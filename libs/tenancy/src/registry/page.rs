@@ -77,12 +77,13 @@ fn amount(value: u64, unit: &str) -> String {
 }
 
 fn settings() -> String {
-    let head = "\n## Settings\n\n| setting | what it decides | values | a new tenant has |\n|---|---|---|---|\n";
+    let head =
+        "\n## Settings\n\n| setting | what it decides | values | default |\n|---|---|---|---|\n";
     let lines = SETTINGS.each_ref().map(|row| {
         let values = row.values.join("`, `");
         format!(
             "| `{}` | {} | `{values}` | `{}` |\n",
-            row.name, row.doc, row.for_new_tenant
+            row.name, row.doc, row.default
         )
     });
     [head, &lines.concat()].concat()

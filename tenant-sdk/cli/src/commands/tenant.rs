@@ -430,7 +430,7 @@ fn settings(settings: TenantSettings) -> String {
     let changed = SETTINGS.iter().filter_map(|row| {
         let value = values[row.name]
             .as_str()
-            .filter(|value| *value != row.for_new_tenant)?;
+            .filter(|value| *value != row.default)?;
         Some(format!("{}={value}", row.name))
     });
     let changed: Vec<String> = changed.collect();

@@ -89,7 +89,7 @@ impl<'a> Showing<'a> {
 
     fn objects<T: ObjectResource>(&self, row: &TemplateRow) -> BTreeMap<String, T> {
         let policies = SharedPolicies::of_template(&row.contents);
-        let mut settings = SettingValues::for_new_tenant();
+        let mut settings = SettingValues::default();
         for (name, value) in &row.contents.settings {
             // A value of a later release says nothing here.
             drop(setting::set(&mut settings, name, Some(value)));

@@ -6,6 +6,7 @@ use tessera_dist::{OwnerEpoch, Receiver, RouteOptions, SessionIncarnation};
 use tessera_mqtt::{Ack, ClientId, FilterSpec};
 use tessera_tenancy::stored::StoredRequest;
 use tessera_tenancy::{LimitCode, QueueOverflow, WideSubscriptions};
+use tessera_test_support::push::impatient_settings;
 
 use super::*;
 use crate::client::message;
@@ -21,7 +22,7 @@ const OVERFLOWS: [QueueOverflow; 3] = [
 fn limit(harness: &Harness, (code, value): (LimitCode, u64), queue_overflow: QueueOverflow) {
     let settings = TenantSettings {
         queue_overflow,
-        ..TenantSettings::default()
+        ..impatient_settings()
     };
     harness.change(set_tenant_with(
         ACME,
@@ -239,7 +240,7 @@ async fn a_node_that_does_not_know_a_filter_yet_queues_its_messages() {
     let (harness, mut publisher) = start().await;
     let settings = TenantSettings {
         wide_subscriptions: WideSubscriptions::Filter,
-        ..TenantSettings::default()
+        ..impatient_settings()
     };
     harness.change(set_tenant_with(ACME, LimitValues::UNSET, settings));
     leave_subscribed(&harness, "t/#").await;

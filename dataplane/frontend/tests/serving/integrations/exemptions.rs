@@ -5,6 +5,7 @@ use tessera_tenancy::{
     LimitCode, MaxInflight, MaximumQos, ProtocolVersions, SharedSubscriptionsAvailable,
     TenantSettings, WildcardSubscriptionsAvailable,
 };
+use tessera_test_support::push::impatient_settings;
 
 use super::*;
 use crate::bans::set_ban;
@@ -41,7 +42,7 @@ async fn a_consumer_works_in_a_tenant_that_allows_devices_nothing() {
         max_inflight: MaxInflight::One,
         wildcard_subscriptions_available: WildcardSubscriptionsAvailable::No,
         shared_subscriptions_available: SharedSubscriptionsAvailable::No,
-        ..TenantSettings::default()
+        ..impatient_settings()
     };
     harness.change(set_tenant_with(ACME, limits, settings));
     harness.change(set_ban(|ban| ban.usernames.push(MANAGED.to_owned())));

@@ -2,6 +2,7 @@
 
 use tessera_mqtt::ProtocolVersion;
 use tessera_tenancy::{ClientRequest, TenantSettings, WideSubscriptions};
+use tessera_test_support::push::impatient_settings;
 
 use super::*;
 use crate::harness::set_tenant_with;
@@ -11,7 +12,7 @@ async fn no_other_login_can_use_the_names_of_an_integration() {
     let (harness, _publisher) = start().await;
     let settings = TenantSettings {
         wide_subscriptions: WideSubscriptions::Filter,
-        ..TenantSettings::default()
+        ..impatient_settings()
     };
     harness.change(set_tenant_with(ACME, LimitValues::UNSET, settings));
     let same_policy = integration::policy(ID, &["t/#".to_owned()], Direction::Out).unwrap();

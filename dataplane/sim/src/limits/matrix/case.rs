@@ -137,8 +137,9 @@ impl<'a> Case<'a> {
             Told::Unlimited | Told::Observed => unset.with(code, None),
             Told::Never | Told::Suspended | Told::Deleted => unset,
         };
-        // With the other values a publisher would not notice a full queue.
-        record.settings = serde_json::from_value(json!({"queue_overflow": "refuse_publisher"}))?;
+        // With the other values a publisher would not notice a full queue, and no rate would be named to it.
+        let settings = json!({"queue_overflow": "refuse_publisher", "over_rate": "refuse"});
+        record.settings = serde_json::from_value(settings)?;
         record.status = self.status();
         Ok(())
     }
@@ -151,7 +152,7 @@ impl<'a> Case<'a> {
             Told::Units(..FEATURE_UNITS) => json!({row.name: off}),
             Told::WithUnknownRow => json!({row.name: off, "color": "red"}),
             Told::OnlyUnknown => json!({row.name: "sometimes"}),
-            Told::Units(_) | Told::Unlimited | Told::Observed => json!({row.name: row.if_unset}),
+            Told::Units(_) | Told::Unlimited | Told::Observed => json!({row.name: row.default}),
             Told::Never | Told::Suspended | Told::Deleted => json!({}),
         };
         record.settings = serde_json::from_value(settings)?;
