@@ -6,7 +6,6 @@ pub(crate) mod event_feeds;
 pub(crate) mod long_requests;
 pub(crate) mod password_hashing;
 pub(crate) mod push_source;
-pub(crate) mod raised_level;
 pub(crate) mod read_events;
 
 use std::sync::Arc;
@@ -32,7 +31,6 @@ use self::event_feeds::EventFeeds;
 use self::long_requests::LongRequests;
 use self::password_hashing::PasswordHashing;
 use self::push_source::StoreSource;
-use self::raised_level::RaisedLevel;
 use crate::admission::fair_permits::{FairPermits, Sharing};
 use crate::admission::permits::REQUESTS_MAX;
 use crate::admission::request_rates::RequestRates;
@@ -79,7 +77,6 @@ pub(crate) struct App {
     pub(crate) database_outage: Outage,
     pub(crate) check_in_outage: Outage,
     pub(crate) hub: Hub,
-    pub(crate) raised_level: RaisedLevel,
     /// There are nodes, and they still lack the labels of some credential.
     pub(crate) is_pushing_labels: AtomicBool,
     pub(crate) propagation: PropagationTimes,
@@ -102,8 +99,6 @@ pub(crate) struct App {
     pub(crate) requests: Arc<Semaphore>,
     /// The permits of nodes that have signed the head of their request, and of workers.
     pub(crate) signed_node_requests: Arc<Semaphore>,
-    /// The permits of other requests to the paths of nodes. Older nodes sign only the body, so anybody can hold one until that has arrived.
-    pub(crate) unsigned_node_requests: Arc<Semaphore>,
     pub(crate) request_rates: RequestRates,
     pub(crate) hashing: Arc<Semaphore>,
     pub(crate) exports: Arc<Semaphore>,
@@ -160,7 +155,6 @@ impl App {
             database_outage: Outage::default(),
             check_in_outage: Outage::after(FAILURES_TOLERATED),
             hub,
-            raised_level: RaisedLevel::default(),
             is_pushing_labels: AtomicBool::new(false),
             propagation: PropagationTimes::new()?,
             node_requests: NodeRequests::default(),
@@ -176,7 +170,6 @@ impl App {
             contract,
             requests: Arc::new(Semaphore::new(REQUESTS_MAX)),
             signed_node_requests: Arc::new(Semaphore::new(REQUESTS_MAX)),
-            unsigned_node_requests: Arc::new(Semaphore::new(REQUESTS_MAX)),
             request_rates: RequestRates::new(cores, connections),
             hashing: Arc::new(Semaphore::new(HASHING_MAX)),
             exports: Arc::new(Semaphore::new(EXPORTS_MAX)),

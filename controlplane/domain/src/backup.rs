@@ -358,14 +358,6 @@ impl CredentialPage {
         }
     }
 
-    /// The user name of each.
-    pub fn usernames(&self) -> Vec<&DeviceUsername> {
-        match self {
-            Self::Live(page) => page.iter().map(|one| &one.record.username).collect(),
-            Self::Deleted(page) => page.iter().map(|one| &one.username).collect(),
-        }
-    }
-
     /// The page for a [copy](SavedTenant::into_copy), in which its credentials are deleted ones. So the copy withholds the
     /// same stored messages as the original. A credential that may publish everything needs no record for that.
     #[must_use]

@@ -29,9 +29,4 @@ impl ObjectCounts {
         let shared = |count: &usize| count.saturating_sub(TenantObject::RESERVED_PER_TYPE);
         self.0.values().map(shared).sum::<usize>() <= TenantObject::SHARED_MAX
     }
-
-    /// Whether nodes below level 5 refuse so many.
-    pub fn need_level_5(&self) -> bool {
-        self.0.values().sum::<usize>() > TenantObject::COUNT_MAX_BELOW_LEVEL_5
-    }
 }

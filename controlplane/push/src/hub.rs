@@ -166,11 +166,6 @@ impl Hub {
         self.wake_waiting();
     }
 
-    /// A node is being sent changes up to this one.
-    pub(crate) fn note_sent(&self, node: NodeId, last: HistoryPoint) {
-        self.state.nodes.lock().note_sent(node, last);
-    }
-
     /// The nodes that gave this process a sign of life since the last call.
     pub fn take_unsaved(&self) -> Vec<NodeView> {
         let unsaved = std::mem::take(&mut *self.state.unsaved.lock());

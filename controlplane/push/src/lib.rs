@@ -42,7 +42,7 @@ mod testing;
 
 pub use hub::Hub;
 pub use nodes::{AppliedCount, KnownNodes, NodeView};
-pub use plan::{Ahead, Position, Start, start_for};
+pub use plan::{Position, Start, start_for};
 pub use requests::{Delivery, Forwarding, NodeRequests, NodeResponses, SendError};
 pub use sealing::StreamSealer;
 pub use source::{Head, PushSource, SnapshotSource};

@@ -24,8 +24,6 @@ pub struct NodeView {
     pub incarnation: Incarnation,
     /// Its last report.
     pub report: Option<ConfigReport>,
-    /// The last change that this process sent it.
-    last_sent: HistoryPoint,
     /// When it last gave a sign of life.
     pub last_seen_at: Instant,
 }
@@ -88,17 +86,9 @@ impl KnownNodes {
         let Some(view) = self.nodes.get_mut(&node) else {
             return;
         };
-        let report = numbered(report, view.last_sent);
         let order = |report: &ConfigReport| (report.incarnation, report.number);
         if view.report.as_ref().map(order) <= Some(order(&report)) {
             view.report = Some(report);
-        }
-    }
-
-    /// A node is being sent changes up to this one.
-    pub fn note_sent(&mut self, node: NodeId, last: HistoryPoint) {
-        if let Some(view) = self.nodes.get_mut(&node) {
-            view.last_sent = last;
         }
     }
 
@@ -169,7 +159,6 @@ impl KnownNodes {
             node,
             incarnation,
             report: None,
-            last_sent: HistoryPoint::START,
             last_seen_at,
         });
         (incarnation >= view.incarnation).then_some(view)
@@ -191,21 +180,6 @@ impl NodeView {
     /// Whether it gave a sign of life within [`LIVE_FOR`].
     pub fn is_live(&self, now: Instant) -> bool {
         now.saturating_duration_since(self.last_seen_at) < LIVE_FOR
-    }
-}
-
-/// Nodes of the first release neither number their reports nor know the ids of changes. Their revision only grows,
-/// and they apply what they are sent.
-fn numbered(report: ConfigReport, last_sent: HistoryPoint) -> ConfigReport {
-    if report.number.is_some() {
-        return report;
-    }
-    ConfigReport {
-        number: Some(report.revision.0),
-        change: last_sent
-            .change
-            .filter(|_| last_sent.revision == report.revision),
-        ..report
     }
 }
 
@@ -300,22 +274,6 @@ mod tests {
         nodes.note_alive(NodeId(1), Incarnation(2), now);
         assert_eq!(nodes.applied(now), [point(7)]);
         assert_eq!(nodes.nodes()[0].incarnation, Incarnation(2));
-    }
-
-    #[test]
-    fn a_node_of_before_has_applied_what_it_was_told() {
-        let (mut nodes, now) = (KnownNodes::default(), Instant::now());
-        nodes.note_alive(NodeId(1), Incarnation(1), now);
-        nodes.note_sent(NodeId(1), point(7));
-        let of_before = |revision| ConfigReport {
-            number: None,
-            change: None,
-            ..report(1, 1, 0, revision)
-        };
-        nodes.take_report(of_before(6), now);
-        assert_eq!(nodes.applied(now)[0].change, None);
-        nodes.take_report(of_before(7), now);
-        assert_eq!(nodes.applied(now), [point(7)]);
     }
 
     #[test]

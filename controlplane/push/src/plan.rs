@@ -11,8 +11,6 @@ pub struct Position {
     pub timeline: Option<TimelineId>,
     /// The last change that it applied.
     pub applied: HistoryPoint,
-    /// Whether it knows the ids of changes. Nodes of the first release do not.
-    pub knows_change_ids: bool,
 }
 
 /// How its stream starts.
@@ -27,41 +25,18 @@ pub enum Start {
     ChangesAfter(HistoryPoint),
 }
 
-/// The node has applied revisions that the database does not have, and its version takes no snapshot then.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
-#[error(
-    "the node applied revision {applied}, but the database ends at {newest}: it was restored, and this \
-     version of the node cannot follow it; update the node"
-)]
-pub struct Ahead {
-    /// What the node applied.
-    pub applied: Revision,
-    /// The newest committed revision.
-    pub newest: Revision,
-}
-
 /// Decides how the stream of a node starts. `found` is the id that the node's last change has in this
 /// history, if that change is kept. Only the same id proves the same history: otherwise the node gets all.
-pub fn start_for(
-    position: &Position,
-    head: &Head,
-    found: Option<ChangeId>,
-) -> Result<Start, Ahead> {
+pub fn start_for(position: &Position, head: &Head, found: Option<ChangeId>) -> Start {
     let HistoryPoint { revision, change } = position.applied;
     let (Some(timeline), true) = (position.timeline, revision > Revision::ZERO) else {
-        return Ok(Start::Snapshot {
+        return Start::Snapshot {
             other_history: false,
-        });
+        };
     };
     let same_database = timeline == head.timeline;
     let ahead = revision > head.newest.revision;
-    if same_database && ahead && !position.knows_change_ids {
-        return Err(Ahead {
-            applied: revision,
-            newest: head.newest.revision,
-        });
-    }
-    Ok(match (change, found) {
+    match (change, found) {
         (Some(ours), Some(theirs)) if ours == theirs && same_database => {
             Start::ChangesAfter(position.applied)
         }
@@ -71,7 +46,7 @@ pub fn start_for(
         (None, _) | (_, None) => Start::Snapshot {
             other_history: ahead || !same_database,
         },
-    })
+    }
 }
 
 #[cfg(test)]
@@ -96,8 +71,7 @@ mod tests {
         timeline: Option<TimelineId>,
         (revision, change): (u64, Option<ChangeId>),
         found: Option<ChangeId>,
-        knows_change_ids: bool,
-    ) -> Result<Start, Ahead> {
+    ) -> Start {
         let head = Head {
             timeline: HERE,
             newest: HistoryPoint {
@@ -111,11 +85,7 @@ mod tests {
             revision: Revision(revision),
             change,
         };
-        let position = Position {
-            timeline,
-            applied,
-            knows_change_ids,
-        };
+        let position = Position { timeline, applied };
         start_for(&position, &head, found)
     }
 
@@ -136,25 +106,15 @@ mod tests {
             ((0, None), None, ALL),
         ];
         for (applied, found, expected) in cases {
-            let decided = start(Some(HERE), applied, found, true);
-            assert_eq!(decided, Ok(expected), "{applied:?}");
+            let decided = start(Some(HERE), applied, found);
+            assert_eq!(decided, expected, "{applied:?}");
         }
     }
 
     #[test]
     fn a_new_node_and_one_of_another_database_get_a_snapshot() {
-        assert_eq!(start(None, (0, None), None, true), Ok(ALL));
-        let elsewhere = start(Some(ELSEWHERE), (9, Some(id(9))), None, true);
-        assert_eq!(elsewhere, Ok(OTHER));
-    }
-
-    #[test]
-    fn a_node_of_before_gets_all_unless_it_is_ahead() {
-        assert_eq!(start(Some(HERE), (20, None), Some(id(20)), false), Ok(ALL));
-        let ahead = Ahead {
-            applied: Revision(21),
-            newest: Revision(20),
-        };
-        assert_eq!(start(Some(HERE), (21, None), None, false), Err(ahead));
+        assert_eq!(start(None, (0, None), None), ALL);
+        let elsewhere = start(Some(ELSEWHERE), (9, Some(id(9))), None);
+        assert_eq!(elsewhere, OTHER);
     }
 }

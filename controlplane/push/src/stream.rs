@@ -186,10 +186,10 @@ impl<S: PushSource> Stream<'_, S> {
         for frame in divide_into_frames(batches, use_of) {
             let id = frame.last().map(|batch| batch.id);
             let changes = Vec::from_iter(frame.into_iter().flat_map(|batch| batch.changes));
-            self.note_sent(HistoryPoint {
+            self.last_sent = HistoryPoint {
                 revision: changes.last().ok_or(StreamEnd::Gap)?.revision,
                 change: id,
-            });
+            };
             let line = self.sealer.seal_changes(changes, id);
             self.send(line).await?;
         }
@@ -227,7 +227,7 @@ impl<S: PushSource> Stream<'_, S> {
                 self.send(line).await?;
             }
         }
-        self.note_sent(head.newest);
+        self.last_sent = head.newest;
         let last = change;
         self.write(Frame::SnapshotEnd { revision, last }).await
     }
@@ -235,12 +235,6 @@ impl<S: PushSource> Stream<'_, S> {
     /// The newest revision that is known.
     fn newest(&self) -> Revision {
         self.hub.head().newest.revision.max(self.last_sent.revision)
-    }
-
-    /// Noted before it is sent: the node may report it at once.
-    fn note_sent(&mut self, last: HistoryPoint) {
-        self.last_sent = last;
-        self.hub.note_sent(self.request.node, last);
     }
 
     fn failed(&self, error: &S::Error) -> StreamEnd {

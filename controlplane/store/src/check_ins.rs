@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 use std::time::Duration;
 
 use tessera_domain::roster::{Applicant, CHECK_IN_GAP_MAX, Decision, Roster, Sighting};
-use tessera_tenancy::{CheckIn, ClusterLevel, Incarnation, NodeId, NodeProfile};
+use tessera_tenancy::{CheckIn, Incarnation, NodeId, NodeProfile};
 
 use crate::convert::{from_json, parsed, signed, to_json, unsigned};
 use crate::error::StoreError;
@@ -80,19 +80,6 @@ impl Tx {
             return Ok(BTreeSet::new());
         };
         Ok(roster.gone_nodes(&self.sightings().await?))
-    }
-
-    /// The level to which the accepted cluster was raised. `None`: none of its nodes has told one.
-    pub async fn raised_level(&mut self) -> Result<Option<ClusterLevel>, StoreError> {
-        let highest = sqlx::query_scalar!(
-            r#"select profile -> 'level' as "level!" from node_check_ins
-            where profile ? 'level' and profile -> 'cluster' = (select roster -> 'accepted' -> 'cluster' from cluster_roster)
-            order by 1 desc limit 1"#
-        );
-        let highest = highest.fetch_optional(&mut *self.sql).await?;
-        highest
-            .map(|json| from_json(json, "level of the cluster"))
-            .transpose()
     }
 
     /// The last check-in of each node.

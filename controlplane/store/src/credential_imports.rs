@@ -54,10 +54,7 @@ impl Tx {
         new.retain(|&one| taken.insert(one.username.as_str()));
         if !new.is_empty() {
             self.count_credentials(tenant, new.len()).await?;
-            let changes: Vec<ChangeBody> = new
-                .iter()
-                .map(|one| one.change(self.announces_labels))
-                .collect();
+            let changes: Vec<ChangeBody> = new.iter().map(|one| one.change()).collect();
             let first = self.record_all(tenant, &changes).await?;
             self.insert_imported(tenant, &new, first).await?;
         }
@@ -113,7 +110,7 @@ impl Tx {
                 insert into credentials
                     (tenant_id, credential_id, username, statements, shared_policy_id, labels, pushed_labels, config_revision)
                 select $1, id, username, statements::jsonb, shared_policy_id, coalesce(labels::jsonb, '{}'),
-                    $9 and labels is not null, revision
+                    labels is not null, revision
                 from (select unnest($2::bytea[]) as id, unnest($3::text[]) as username, unnest($4::text[]) as statements,
                     unnest($5::bytea[]) as shared_policy_id, unnest($6::text[]) as labels,
                     generate_series($8::bigint, $8 + cardinality($2) - 1) as revision) as new)
@@ -126,8 +123,7 @@ impl Tx {
             &shared as _,
             &labels as _,
             &hashes as _,
-            signed(first.0)?,
-            self.announces_labels
+            signed(first.0)?
         ))
         .await?;
         Ok(())
@@ -135,13 +131,10 @@ impl Tx {
 }
 
 impl CredentialToImport {
-    fn change(&self, has_labels: bool) -> ChangeBody {
+    fn change(&self) -> ChangeBody {
         let record = CredentialRecord {
             passwords: vec![self.password.clone()],
-            labels: match has_labels {
-                true => labels::for_nodes(&self.labels),
-                false => Labels::new(),
-            },
+            labels: labels::for_nodes(&self.labels),
             ..CredentialRecord::new(self.username.clone(), self.policy.clone())
         };
         ChangeBody::Credential {

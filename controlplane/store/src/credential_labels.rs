@@ -1,13 +1,12 @@
 //! Brings the labels of credentials to the nodes, for the variables of policies.
 //!
-//! Nodes below level 6 refuse a record with labels. So each credential notes whether its labels were pushed, and a snapshot
-//! follows that note. A job pushes the others when the cluster has been raised.
+//! Releases before 0.5.0 did not push labels, nor did 0.5.0 below level 6. So each credential notes whether its labels were
+//! pushed, and a snapshot follows that note. A job pushes the others.
 
 use tessera_domain::backup::CREDENTIALS_PER_PAGE;
 use tessera_tenancy::{CredentialId, TenantId};
 
 use crate::convert::id_bytes;
-use crate::credentials::CredentialRow;
 use crate::error::StoreError;
 use crate::store::Tx;
 
@@ -23,11 +22,8 @@ impl Tx {
             .transpose()
     }
 
-    /// Pushes the labels of some credentials of one tenant, if nodes can read them. Returns whether there was such a tenant.
+    /// Pushes the labels of some credentials of one tenant. Returns whether there was such a tenant.
     pub async fn push_some_labels(&mut self) -> Result<bool, StoreError> {
-        if !self.announces_labels {
-            return Ok(false);
-        }
         let Some(tenant) = self.tenant_with_unpushed_labels().await? else {
             return Ok(false);
         };
@@ -51,13 +47,5 @@ impl Tx {
             self.announce_credentials(tenant, &ids).await?;
         }
         Ok(true)
-    }
-
-    /// Whether the next record of a credential has its labels. Another control plane may have noticed the raised level
-    /// earlier than this one, which the credential then shows.
-    pub(crate) fn announces_labels_of(&self, row: &CredentialRow) -> bool {
-        self.announces_labels
-            || row.has_pushed_labels
-            || row.resolved_policy().variables().next().is_some()
     }
 }

@@ -64,9 +64,9 @@ pub struct CredentialUpdate {
 }
 
 impl CredentialUpdate {
-    const fn concerns_nodes(&self, do_nodes_know_labels: bool) -> bool {
+    const fn concerns_nodes(&self) -> bool {
         self.policy.is_some()
-            || (self.labels.is_some() && do_nodes_know_labels)
+            || self.labels.is_some()
             || self.passwords.is_some()
             || self.certificates.is_some()
             || self.ends_secrets
@@ -167,7 +167,7 @@ impl Tx {
         }
         let labels = update.labels.as_ref();
         self.touch_credential(tenant, old.id, labels).await?;
-        let rows = if update.concerns_nodes(self.announces_labels_of(old)) {
+        let rows = if update.concerns_nodes() {
             self.announce_credentials(tenant, &[old.id]).await?
         } else {
             self.credentials_with_ids(tenant, &[old.id]).await?
@@ -359,7 +359,7 @@ impl Tx {
         let rows = self.credentials_at(&keys).await?;
         let mut rows: Vec<CredentialRow> = rows.into_iter().map(|(_, row)| row).collect();
         for row in &mut rows {
-            row.has_pushed_labels = !row.labels.is_empty() && self.announces_labels_of(row);
+            row.has_pushed_labels = !row.labels.is_empty();
         }
         let pushed_labels = Vec::from_iter(rows.iter().map(|row| row.has_pushed_labels));
         let changes = rows.iter().map(|row| ChangeBody::Credential {

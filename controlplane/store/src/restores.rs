@@ -90,15 +90,11 @@ impl Tx {
         tenant: TenantId,
     ) -> Result<bool, StoreError> {
         let row = self.unfinished_restore(tenant).await?;
-        Ok(self.announces_restores
-            && row.is_some_and(|row| row.status_after == TenantStatus::Active))
+        Ok(row.is_some_and(|row| row.status_after == TenantStatus::Active))
     }
 
     /// All such tenants. A command restores only a few at a time.
     pub(crate) async fn all_resuming_after_restore(&mut self) -> Result<Vec<Vec<u8>>, StoreError> {
-        if !self.announces_restores {
-            return Ok(Vec::new());
-        }
         let ids = sqlx::query_scalar!(
             "select tenant_id from tenant_restores where stage <> 'finished' and status_after = 'active'"
         );

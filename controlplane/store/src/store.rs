@@ -69,10 +69,6 @@ pub struct Store {
     _relay: Option<Arc<Relay>>,
     /// Whether any connection so far has led to a pooler. One may be put in place while this process runs.
     has_pooler: Arc<AtomicBool>,
-    /// See [`Store::announce_restores`].
-    announces_restores: Arc<AtomicBool>,
-    /// See [`Store::announce_labels`].
-    announces_labels: Arc<AtomicBool>,
     timeouts: Timeouts,
 }
 
@@ -97,10 +93,6 @@ pub struct Tx {
     pub(crate) recorded: Option<HistoryPoint>,
     /// See [`Tx::has_audit_entry`].
     pub(crate) has_audit_entry: bool,
-    /// See [`Store::announce_restores`].
-    pub(crate) announces_restores: bool,
-    /// See [`Store::announce_labels`].
-    pub(crate) announces_labels: bool,
 }
 
 /// A point to which a transaction can go back.
@@ -144,8 +136,6 @@ impl Store {
             pool,
             _relay: route.relay.map(Arc::new),
             has_pooler,
-            announces_restores: Arc::default(),
-            announces_labels: Arc::default(),
             timeouts: Timeouts::new(options.timeout),
         };
         store.check_role().await?;
@@ -207,19 +197,7 @@ impl Store {
             sql: Box::new(sql),
             recorded: None,
             has_audit_entry: false,
-            announces_restores: self.announces_restores.load(Ordering::Relaxed),
-            announces_labels: self.announces_labels.load(Ordering::Relaxed),
         })
-    }
-
-    /// Says whether a tenant's record may tell nodes that only a restore suspends it. Nodes below level 5 would refuse that record.
-    pub fn announce_restores(&self, is_allowed: bool) {
-        self.announces_restores.store(is_allowed, Ordering::Relaxed);
-    }
-
-    /// Says whether the records of all credentials may have their labels. Nodes below level 6 would refuse them.
-    pub fn announce_labels(&self, is_allowed: bool) {
-        self.announces_labels.store(is_allowed, Ordering::Relaxed);
     }
 
     /// Whether the database is reached through a connection pooler.

@@ -7,13 +7,6 @@ use crate::error::StoreError;
 use crate::store::{STEP_ROWS_MAX, Tx};
 
 impl Tx {
-    /// How many tenants there are, in any view. Once this transaction has recorded a change, no other one can add to them.
-    pub async fn tenant_count(&mut self) -> Result<u64, StoreError> {
-        let count =
-            sqlx::query_scalar!(r#"select greatest(tessera_tenant_count(), 0) as "count!""#);
-        unsigned(count.fetch_one(&mut *self.sql).await?)
-    }
-
     /// What all tenants use together, by the name of the limit.
     pub async fn usage_of_all(&mut self) -> Result<BTreeMap<String, f64>, StoreError> {
         let rows = sqlx::query!(

@@ -8,14 +8,13 @@ use utoipa::ToSchema;
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 #[non_exhaustive]
 pub struct Cluster {
-    /// Which formats and features the members may use. An operator raises it after an upgrade, up to the lowest `level_max`
-    /// of the members. This version knows the levels up to 6.
+    /// Which stored formats the members may use. It rises by itself when all members have run a new version for a day, up to
+    /// the lowest `level_max` of the members. This version knows the levels up to 6.
     pub level: u16,
     /// Whether all members answer, none leaves or is behind, and all data is where it should be. Wait for it before you stop a node.
     /// Dispensable members do not count.
     pub is_settled: bool,
-    /// Ranges with several voters that have none to spare: one more failure stops them, or they have stopped. Missing if a node of
-    /// release 0.3.0 or earlier has answered.
+    /// Ranges with several voters that have none to spare: one more failure stops them, or they have stopped.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub ranges_at_risk: Option<u64>,
     /// All nodes that belong to the cluster, or did.

@@ -218,7 +218,7 @@ pub struct WebhookAttempt {
     pub status: Option<u16>,
     /// Why it has failed; null if it was accepted.
     pub error: Option<String>,
-    /// How long it took, in milliseconds. Missing if a node of release 0.3.0 or earlier sent it.
+    /// How long it took, in milliseconds.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schema(nullable = false)]
     pub duration_ms: Option<u32>,

@@ -42,7 +42,7 @@ pub struct NodeStatus {
     /// When it was last heard from.
     #[serde(with = "time::serde::rfc3339")]
     pub last_seen_at: OffsetDateTime,
-    /// Its CPU, memory and disk. Missing if it has not reported them in the last ten seconds. Releases up to 0.3.0 never do.
+    /// Its CPU, memory and disk. Missing if it has not reported them in the last ten seconds.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schema(nullable = false)]
     pub resources: Option<NodeResources>,

@@ -83,7 +83,7 @@ pub struct PollRequest {
     /// It can apply a list that has only the changed tenants. For further pages, only if the first one was of such a list.
     #[serde(default)]
     pub accepts_changes: bool,
-    /// It can run the copies of templates. A worker before 0.5.0 would not say whose their messages are.
+    /// It can run the copies of templates. A worker that cannot is older than 0.5.0, and is refused.
     #[serde(default)]
     pub accepts_copies: bool,
     /// How many consumers it runs. The control plane cannot count them in a list of changed tenants.
@@ -158,7 +158,7 @@ pub struct Assignment {
     /// Whether this consumer has had a session. An inbound bridge that finds none has then lost it.
     #[serde(default)]
     pub has_session: bool,
-    /// Control planes before 0.5.0 do not send it, and the consumer then has its own connection to the target.
+    /// Without it, the consumer has its own connection to the target.
     #[serde(default)]
     pub sharing: Option<Sharing>,
 }
@@ -210,7 +210,7 @@ pub enum ConsumerState {
     Failing,
     /// Its assignment is paused.
     Paused,
-    /// It has stopped after too many refusals in a row. Only workers before 0.5.0 do that.
+    /// It has stopped after too many refusals in a row. It is only in statuses that 0.4.0 has stored.
     Refused,
     /// A removed consumer has unsubscribed, delivered its queue and ended its session. It is no longer assigned.
     Ended,
@@ -296,7 +296,7 @@ pub struct ConsumerError {
     pub at_ms: u64,
     /// For the customer. It may quote the target, which may quote a payload.
     pub message: String,
-    /// The same without the target's own words. Workers before 0.5.0 do not send it.
+    /// The same without the target's own words. An error that 0.4.0 has stored has none.
     #[serde(default)]
     pub summary: Option<String>,
 }
@@ -317,7 +317,7 @@ pub struct TestResult {
     pub id: u64,
     /// What the caller is told. Its message may quote the target, which may quote a payload.
     pub result: IntegrationTest,
-    /// That message without the target's own words. Workers before 0.5.0 do not send it.
+    /// That message without the target's own words.
     #[serde(default)]
     pub summary: Option<String>,
 }

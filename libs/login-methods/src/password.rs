@@ -99,13 +99,6 @@ pub fn check_hash(hash: &PasswordHash) -> Result<(), InvalidPasswordHash> {
     StoredHash::read(hash.as_str()).map(drop)
 }
 
-/// Whether nodes below level 4 would refuse every password for this hash: they do not know `p=any`.
-pub fn needs_upgraded_nodes(hash: &PasswordHash) -> bool {
-    // An import asks this for each hash, and the search costs far less than reading it.
-    hash.as_str().contains("p=any")
-        && StoredHash::read(hash.as_str()).is_ok_and(|hash| hash.has_any_salt_position())
-}
-
 /// Whether this is the password that was hashed. No password matches a hash that [`check_hash`] refuses.
 pub fn password_matches(hash: &PasswordHash, password: &[u8]) -> bool {
     StoredHash::read(hash.as_str()).is_ok_and(|hash| hash.matches(password))

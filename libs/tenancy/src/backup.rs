@@ -174,7 +174,7 @@ pub struct BackupNode {
     pub has_tenant: bool,
     /// The fingerprints of the server keys that it accepts.
     pub server_keys: Vec<Checksum>,
-    /// It knows the requests about small tenants. An earlier version would refuse the whole batch that has one.
+    /// Always true. Only the command line of 0.5.0 reads it, which would otherwise back up each small tenant by itself.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub knows_small: bool,
 }

@@ -49,10 +49,10 @@ pub struct TenantRecord {
     pub plan: PlanSlug,
     /// The effective limits: the override where there is one, else the plan's.
     pub limits: LimitValues,
-    /// How it behaves, as far as that was set.
+    /// How it behaves: see [`SettingValues::for_nodes`].
     #[serde(default, skip_serializing_if = "SettingValues::is_empty")]
     pub settings: SettingValues,
-    /// It is suspended only until it has become spread, or is restored. Needs [`StoredForm::Conversion`](crate::StoredForm::Conversion).
+    /// It is suspended only until it has become spread, or is restored.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub is_converting: bool,
 }
@@ -284,61 +284,6 @@ mod tests {
             json,
             golden.replace("ten_0105083g40r4g20g0r40g20g3082", &tenant)
         );
-    }
-
-    /// What a node of the first release reads of a tenant. It refuses a name that it does not know, and takes a limit
-    /// that it is not told as 0.
-    #[derive(Deserialize)]
-    #[serde(deny_unknown_fields)]
-    struct FirstRelease {
-        limits: FirstLimits,
-        #[serde(default)]
-        settings: FirstSettings,
-        #[serde(rename = "slug")]
-        _slug: String,
-        #[serde(rename = "status")]
-        _status: TenantStatus,
-        #[serde(rename = "plan")]
-        _plan: String,
-    }
-
-    #[derive(Deserialize)]
-    #[serde(deny_unknown_fields)]
-    struct FirstLimits {
-        connections: Option<u64>,
-        publishes_per_second: Option<u64>,
-    }
-
-    #[derive(Default, Deserialize)]
-    #[serde(default, deny_unknown_fields)]
-    struct FirstSettings {
-        queue_overflow: String,
-        #[serde(rename = "shared_subscription_strategy")]
-        _strategy: String,
-    }
-
-    #[test]
-    fn a_node_of_the_first_release_reads_a_tenant_of_which_it_knows_all_that_is_set() {
-        let limits = LimitValues::UNSET
-            .with(LimitCode::Connections, None)
-            .with(LimitCode::PublishesPerSecond, Some(100));
-        let settings = TenantSettings {
-            queue_overflow: QueueOverflow::DropNewest,
-            ..TenantSettings::default()
-        };
-        let record = TenantRecord {
-            slug: "acme".parse().unwrap(),
-            status: TenantStatus::Active,
-            plan: "free".parse().unwrap(),
-            limits,
-            settings: settings.into(),
-            is_converting: false,
-        };
-        let told = serde_json::to_string(&record).unwrap();
-        let read: FirstRelease = serde_json::from_str(&told).unwrap();
-        assert_eq!(read.limits.connections, None);
-        assert_eq!(read.limits.publishes_per_second, Some(100));
-        assert_eq!(read.settings.queue_overflow, "drop_newest");
     }
 
     #[test]

@@ -46,13 +46,13 @@ pub struct NodeProfile {
     pub push_keys: Vec<KeyFingerprint>,
     /// Why it serves no device, or what is wrong with its keys.
     pub problem: Option<String>,
-    /// `None`: it has no recent measurement. Releases up to 0.3.0 neither send nor store one.
+    /// `None`: it has no recent measurement.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub resources: Option<ResourceSample>,
-    /// The level to which its cluster was raised. Releases up to 0.3.0 neither send nor store one.
+    /// The level to which its cluster was raised. A check-in that 0.3.0 has stored has none.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub level: Option<ClusterLevel>,
-    /// Whether one of its ranges has had no quorum for some seconds. Releases up to 0.3.0 neither send nor store this.
+    /// Whether one of its ranges has had no quorum for some seconds.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub lacks_quorum: bool,
 }

@@ -321,7 +321,7 @@ pub struct WebhookAttempt {
     pub status: Option<u16>,
     /// Why it has failed, in words for the tenant. `None`: it was accepted.
     pub error: Option<String>,
-    /// How long it took. Nodes up to release 0.3.0 tell neither this nor the exchange.
+    /// How long it took.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub duration_ms: Option<u32>,
     /// `None`: the node no longer remembers it.

@@ -135,7 +135,7 @@ pub struct ConfigReport {
     /// Why the node refuses what the control plane sends.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub problem: Option<String>,
-    /// The highest level at which the node can work. Versions below level 4 do not report it.
+    /// The highest level at which the node can work. A report that 0.2.0 has stored has none.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub level_max: Option<ClusterLevel>,
 }

@@ -14,8 +14,6 @@ use crate::registry::{LIMIT_COUNT, LIMITS, LimitCode, PlanDefaults};
 const OBSERVED: &str = "observed";
 /// The member that lists the limits whose values are not the plan's. A version that does not know it keeps it.
 const OVERRIDDEN: &str = "overridden";
-/// The limits that version 0.1.0 knows. Its nodes refuse values with any other member.
-const OF_FIRST_RELEASE: [LimitCode; 2] = [LimitCode::Connections, LimitCode::PublishesPerSecond];
 
 /// The value of every limit.
 ///
@@ -150,14 +148,6 @@ impl LimitValues {
         self.overridden.contains(&code)
     }
 
-    /// Whether a node of version 0.1.0 may have to read these values, because they hold no limit of a later version.
-    fn are_of_first_release(&self) -> bool {
-        let mut set = LIMITS.iter().map(|row| row.code);
-        set.all(|code| {
-            OF_FIRST_RELEASE.contains(&code) || self.known.all()[code.index()] == Stored::Unset
-        })
-    }
-
     /// The names that this version does not know.
     pub fn unknown(&self) -> impl Iterator<Item = &str> {
         self.unknown.keys().map(String::as_str)
@@ -181,7 +171,7 @@ impl Serialize for LimitValues {
                 .map(|(code, value)| (code.name(), value));
             map.serialize_entry(OBSERVED, &named.collect::<BTreeMap<_, _>>())?;
         }
-        if !self.overridden.is_empty() && !self.are_of_first_release() {
+        if !self.overridden.is_empty() {
             let names: Vec<_> = self.overridden.iter().map(|code| code.name()).collect();
             map.serialize_entry(OVERRIDDEN, &names)?;
         }
@@ -289,11 +279,8 @@ mod tests {
     }
 
     #[test]
-    fn overrides_are_named_unless_a_node_of_the_first_release_could_read_the_values() {
-        let of_first_release = read(r#"{"connections":5}"#).overriding(LimitCode::Connections);
-        let text = serde_json::to_string(&of_first_release).unwrap();
-        assert_eq!(text, r#"{"connections":5}"#);
-        let values = of_first_release.with(LimitCode::Sessions, Some(9));
+    fn overrides_are_named() {
+        let values = read(r#"{"connections":5,"sessions":9}"#).overriding(LimitCode::Connections);
         let text = serde_json::to_string(&values).unwrap();
         assert_eq!(
             text,

@@ -112,8 +112,6 @@ pub const HOST_NAME_LEN_MAX: usize = 253;
 pub const LABEL_LEN_MAX: usize = 63;
 /// Longest user name of a device inside its tenant, in characters. The subject of a token may have 255.
 pub const USERNAME_LEN_MAX: usize = 256;
-/// Longest user name that nodes below level 4 can read.
-const NARROW_USERNAME_LEN_MAX: usize = 128;
 
 /// Control characters, and those that reorder or hide the text around them: ranges, both ends taken in.
 pub const INVISIBLE: &[(char, char)] = &[
@@ -154,12 +152,6 @@ pub fn escape(text: &str) -> String {
 }
 
 impl DeviceUsername {
-    /// Whether nodes below level 4 refuse a push with this name. They read 1 to 128 of `A-Z a-z 0-9 . _ ~ : @ -`.
-    pub fn needs_upgraded_nodes(&self) -> bool {
-        let is_narrow = |c: char| c.is_ascii_alphanumeric() || "._~:@-".contains(c);
-        self.0.len() > NARROW_USERNAME_LEN_MAX || !self.0.chars().all(is_narrow)
-    }
-
     /// An object's name behind a short, visible prefix.
     pub(crate) fn with_prefix(prefix: &'static str, name: &ObjectName) -> Self {
         Self(format!("{prefix}{name}"))
@@ -277,15 +269,12 @@ mod tests {
     }
 
     #[test]
-    fn a_username_is_any_visible_text_and_knows_whether_released_nodes_read_it() {
-        let needs_upgrade = |text: &str| {
-            let name = text.parse::<DeviceUsername>();
-            name.map(|name| name.needs_upgraded_nodes()).ok()
-        };
-        for narrow in ["sensor-7", "a.b.c", "x@y", "A_~:", &"a".repeat(128)] {
-            assert_eq!(needs_upgrade(narrow), Some(false), "{narrow}");
-        }
-        for wide in [
+    fn a_username_is_any_visible_text() {
+        for good in [
+            "sensor-7",
+            "a.b.c",
+            "x@y",
+            "A_~:",
             "auth0|5f7c",
             "jane+iot@example.com",
             "q1w2+E3r4/U7i8=",
@@ -295,7 +284,7 @@ mod tests {
             &"a".repeat(129),
             &"ü".repeat(256),
         ] {
-            assert_eq!(needs_upgrade(wide), Some(true), "{wide}");
+            assert!(good.parse::<DeviceUsername>().is_ok(), "{good}");
         }
         for bad in [
             "",
@@ -305,7 +294,7 @@ mod tests {
             "a\u{202e}b",
             &"a".repeat(257),
         ] {
-            assert_eq!(needs_upgrade(bad), None, "{bad:?}");
+            assert!(bad.parse::<DeviceUsername>().is_err(), "{bad:?}");
         }
     }
 }

@@ -213,8 +213,6 @@ impl TenantObject {
     pub const SHARED_MAX: usize = 224;
     /// Objects of one tenant. A node reads them all when a device of the tenant connects.
     pub const COUNT_MAX: usize = ObjectType::ALL.len() * Self::RESERVED_PER_TYPE + Self::SHARED_MAX;
-    /// Nodes below level 5 refuse a push that gives a tenant more objects than this.
-    pub const COUNT_MAX_BELOW_LEVEL_5: usize = 256;
 
     /// What it is.
     pub const fn object_type(&self) -> ObjectType {
@@ -255,23 +253,7 @@ impl TenantObject {
         }
     }
 
-    /// Whether nodes below level 4 refuse a push with it.
-    pub fn needs_upgraded_nodes(&self) -> bool {
-        match self {
-            Self::Policy(_) | Self::CertificateAuthority(_) => false,
-            Self::Ban(_) | Self::CustomDomain(_) => true,
-            Self::TokenIssuer(object) => object.any_audience.is_some(),
-            Self::LoginWebhook(LoginWebhook { secret, .. })
-            | Self::EventWebhook(EventWebhook { secret, .. }) => *secret != secret.without_former(),
-        }
-    }
-
-    /// Whether nodes below [`crate::StoredForm::WebhookOptions`] refuse a push with it.
-    pub fn has_webhook_options(&self) -> bool {
-        matches!(self, Self::EventWebhook(webhook) if !webhook.headers.is_empty() || !webhook.format.is_batch())
-    }
-
-    /// Whether it is a custom domain. Nodes below [`crate::StoredForm::CustomDomains`] refuse a push with one.
+    /// Whether it is a custom domain.
     pub const fn is_custom_domain(&self) -> bool {
         matches!(self, Self::CustomDomain(_))
     }
@@ -432,15 +414,10 @@ mod tests {
         ] {
             let mut json =
                 json!({"type": "event_webhook", "name": "main", "url": "u", "secret": "s"});
-            assert!(
-                !TenantObject::deserialize(&json)
-                    .unwrap()
-                    .has_webhook_options()
-            );
+            golden(&TenantObject::deserialize(&json).unwrap(), &json);
             json[option] = value;
             let object = TenantObject::deserialize(&json).unwrap();
             golden(&object, &json);
-            assert!(object.has_webhook_options());
             assert!(!format!("{object:?}").contains("Bearer"));
         }
     }

@@ -9,7 +9,6 @@ use std::time::{Duration, Instant};
 use tessera_outage::Outage;
 use tessera_push::nodes::CHECK_IN_OVERDUE_AFTER;
 use tessera_store::{StoreError, View};
-use tessera_tenancy::{ClusterLevel, StoredForm};
 use tokio::time::{sleep, timeout};
 
 use crate::app::App;
@@ -49,29 +48,19 @@ impl App {
         }
     }
 
-    /// Tells the hub for which nodes nothing waits, and follows the keys and the level of the others.
+    /// Tells the hub for which nodes nothing waits, and follows the keys of the others.
     pub(crate) async fn read_gone_nodes(&self) -> Result<(), StoreError> {
         let began = Instant::now();
         let mut tx = self.store.begin(View::Platform).await?;
         let gone = tx.gone_nodes().await?;
         let overdue = tx.nodes_silent_for(CHECK_IN_OVERDUE_AFTER).await?;
         self.device_secret_key.choose(&mut tx, &gone).await?;
-        let level = tx.raised_level().await?;
-        let has_variables = level >= Some(ClusterLevel::POLICY_VARIABLES);
-        let is_pushing_labels = has_variables && tx.tenant_with_unpushed_labels().await?.is_some();
+        let is_pushing_labels = tx.tenant_with_unpushed_labels().await?.is_some();
         tx.commit().await?;
-        // Before the level, which lets policies with labels in.
-        if has_variables {
-            self.is_pushing_labels
-                .store(is_pushing_labels, Ordering::Relaxed);
-        }
+        self.is_pushing_labels
+            .store(is_pushing_labels, Ordering::Relaxed);
         self.hub.set_gone(gone, began);
         self.hub.set_overdue(overdue.into_iter().collect());
-        self.raised_level.set(level, began);
-        let is_raised = self.raised_level.get() >= Some(StoredForm::Conversion.level());
-        self.store.announce_restores(is_raised);
-        let has_labels = self.raised_level.get() >= Some(ClusterLevel::POLICY_VARIABLES);
-        self.store.announce_labels(has_labels);
         Ok(())
     }
 

@@ -24,27 +24,8 @@ impl App {
         else {
             return Err(unexpected_response());
         };
-        let (code, detail) = match response {
-            EventResponse::LogOff => (
-                ErrorCode::EventLogOff,
-                "the event log is disabled for this tenant: its setting `event_log` is `off`",
-            ),
-            EventResponse::EventsGone => (
-                ErrorCode::EventsGone,
-                "this position is outside the event log; without `after` and `from_time`, all that the log has is sent again",
-            ),
-            EventResponse::UpgradeNeeded => (
-                ErrorCode::UpgradeNeeded,
-                "the event log is not available until the operator has finished upgrading the cluster",
-            ),
-            EventResponse::Events(_)
-            | EventResponse::Presence(_)
-            | EventResponse::WebhookStatus(_)
-            | EventResponse::Attempt(_)
-            | EventResponse::Done
-            | EventResponse::Unknown => return Ok(response),
-        };
-        Err(ApiError::new(code, detail))
+        refuse_unless_served(&response)?;
+        Ok(response)
     }
 
     /// Has a node do something that has no result.
@@ -78,6 +59,29 @@ impl App {
             end: page.end,
         })
     }
+}
+
+fn refuse_unless_served(response: &EventResponse) -> Result<(), ApiError> {
+    let (code, detail) = match response {
+        EventResponse::LogOff => (
+            ErrorCode::EventLogOff,
+            "the event log is disabled for this tenant: its setting `event_log` is `off`",
+        ),
+        EventResponse::EventsGone => (
+            ErrorCode::EventsGone,
+            "this position is outside the event log; without `after` and `from_time`, all that the log has is sent again",
+        ),
+        EventResponse::Events(_)
+        | EventResponse::Presence(_)
+        | EventResponse::WebhookStatus(_)
+        | EventResponse::Attempt(_)
+        | EventResponse::Done => return Ok(()),
+        EventResponse::UpgradeNeeded | EventResponse::Unknown => (
+            ErrorCode::UpgradeNeeded,
+            "this request about events is not available until the operator has finished upgrading the cluster",
+        ),
+    };
+    Err(ApiError::new(code, detail))
 }
 
 /// The refusal for a response that does not belong to its request, as when the tenant has just moved to other nodes.

@@ -28,9 +28,6 @@ use crate::tenants::logins::rotated_secret;
 
 /// A shorter secret may be an ordinary word, which a gap in an ordinary sentence would give away.
 const REDACTED_BYTES_MIN: usize = 9;
-/// A worker before 0.5.0 stops at [`ConsumerState::Refused`] until its assignment changes.
-const REFUSED_NOTICE: &str = "Delivery has stopped, because the target rejected too many messages in a row. \
-    Fix the target, pause and resume the integration, and resend the dead letters.";
 
 #[derive(Debug, Clone)]
 pub(crate) struct Opened {
@@ -274,12 +271,6 @@ impl Opened {
             (IntegrationState::NoWorker, None)
         } else {
             let current = self.current_statuses(workers);
-            if current
-                .iter()
-                .any(|one| one.state == ConsumerState::Refused)
-            {
-                return (IntegrationState::Failing, Some(REFUSED_NOTICE.to_owned()));
-            }
             let notice = current.iter().find_map(|one| one.notice.clone());
             (self.running_state(&current), notice)
         }

@@ -27,7 +27,7 @@ pub(crate) enum Quotes {
     Withheld,
 }
 
-/// The result of a test for both kinds of reader. Its JSON is stored, and an older control plane reads it as the result alone.
+/// The result of a test for both kinds of reader. Its JSON is stored.
 #[derive(Debug, Clone, Serialize, Deserialize)]
 pub(crate) struct TestOutcome {
     #[serde(flatten)]

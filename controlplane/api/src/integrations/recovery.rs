@@ -7,7 +7,7 @@ use tessera_domain::integration::Pause;
 use tessera_domain::second_factor::former_fingerprints;
 use tessera_store::{IntegrationNew, IntegrationRow, StoreError, TenantRow, Tx, View};
 use tessera_tenancy::integration::ConsumerFilters;
-use tessera_tenancy::{ClusterLevel, NodeRequestKind, NodeResponse, StoredForm, TenantId};
+use tessera_tenancy::{NodeRequestKind, NodeResponse, TenantId};
 
 use super::opened::Opened;
 use super::secrets::Secrets;
@@ -30,7 +30,6 @@ pub(crate) async fn restore(
         let Some(saved) = &credential.integration else {
             continue;
         };
-        app.require_stored_form(StoredForm::Integrations, "an integration of this backup")?;
         let mut new = IntegrationNew {
             id: saved.id,
             credential: credential.id,
@@ -50,7 +49,7 @@ pub(crate) async fn restore(
 /// Their workers would subscribe only after the first devices have published, or not at all.
 pub(crate) async fn subscribe(app: &App, tenant: TenantId) -> Result<(), ApiError> {
     let mut after = String::new();
-    while app.all_nodes_know(ClusterLevel::RESTORED_SUBSCRIPTIONS) {
+    loop {
         let mut tx = app.store.begin(View::Tenant(tenant)).await?;
         let page = tx.integrations(tenant, &after, SUBSCRIBED_AT_ONCE).await?;
         tx.commit().await?;

@@ -10,9 +10,7 @@ use tessera_domain::integration::{
 };
 use tessera_store::{IntegrationNew, Tx};
 use tessera_tenancy::integration::{self, Direction};
-use tessera_tenancy::{
-    CredentialId, LimitCode, ObjectId, ObjectName, Policy, StoredForm, TenantId,
-};
+use tessera_tenancy::{CredentialId, LimitCode, ObjectId, ObjectName, Policy, TenantId};
 
 use super::opened::Opened;
 use super::secrets::{Secrets, TargetSecrets};
@@ -126,7 +124,6 @@ impl Wanted {
         tx: &mut Tx,
         tenant: TenantId,
     ) -> Result<ObjectId, ApiError> {
-        app.require_stored_form(StoredForm::Integrations, "an integration")?;
         let quotas = tx.quotas(tenant).await?;
         let max = quotas.effective().at_most(LimitCode::Integrations);
         if quotas.integrations >= max {

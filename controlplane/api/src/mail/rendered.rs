@@ -6,7 +6,7 @@ use tessera_tenancy::ServerKey;
 
 /// A mail that is ready to be sent. It has no `Debug`, because it may hold a link that signs in.
 ///
-/// Release 0.3.0 neither writes nor reads the optional members, so control planes of both versions send each other's mail.
+/// A mail that 0.3.0 has queued lacks the optional members.
 #[derive(Clone, Serialize, Deserialize)]
 pub(crate) struct RenderedMail {
     /// One address, without a name.

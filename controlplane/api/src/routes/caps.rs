@@ -4,7 +4,6 @@ use axum::response::Response;
 use tessera_api_types::{CapsPatch, CapsPut, TenantCaps};
 use tessera_domain::{Caps, Scope, Violation};
 use tessera_store::QuotaRows;
-use tessera_tenancy::ClusterLevel;
 use utoipa_axum::router::OpenApiRouter;
 
 use crate::error::ApiError;
@@ -81,16 +80,13 @@ async fn change(
     body: &[u8],
     next: impl FnOnce(Caps) -> Result<Caps, Vec<Violation>> + Send + 'static,
 ) -> Result<Response, ApiError> {
-    let (app, precondition) = (write.app.clone(), write.precondition());
+    let precondition = write.precondition();
     write
         .in_tenant(&[Scope::TenantsControl], name, body, |tx, tenant| {
             Box::pin(async move {
                 let old = tx.quotas(tenant.id).await?;
                 precondition.check(old.revision)?;
                 let caps = next(old.caps.clone()).map_err(ApiError::invalid)?;
-                if !caps.is_empty() {
-                    app.require_raised_level(ClusterLevel::CAPS, "a cap")?;
-                }
                 tx.set_caps(tenant.id, &caps).await?;
                 let rows = tx.quotas(tenant.id).await?;
                 let after = shown(&rows);

@@ -53,9 +53,7 @@ async fn take_check_in(
     let checked_in = outcome.map_err(|_logged| ApiError::unavailable())?;
     log_news(&check_in, &checked_in);
     let roster = checked_in.decision.roster;
-    let is_raised =
-        checked_in.decision.refusal.is_none() && check_in.profile.level > app.raised_level.get();
-    if is_raised || roster != checked_in.former_roster {
+    if roster != checked_in.former_roster {
         // A node that has just been accepted must count before it is ready.
         app.read_gone_nodes().await?;
     }

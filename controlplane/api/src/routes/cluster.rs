@@ -8,7 +8,7 @@ use tessera_api_types::{
     Cluster, ClusterLevelPut, ErrorCode, MemberStatePut, RangeLeaderPut, TenantPlacement,
 };
 use tessera_domain::Scope;
-use tessera_tenancy::{ClusterLevel, ClusterRequest, NodeId, NodeRequestKind, NodeResponse};
+use tessera_tenancy::{ClusterRequest, NodeId, NodeRequestKind, NodeResponse};
 use utoipa_axum::router::OpenApiRouter;
 
 use crate::app::App;
@@ -18,7 +18,6 @@ use crate::request::audit::Audit;
 use crate::request::read::Read;
 use crate::routing::handler::routes;
 use crate::routing::resource::{Resource, text_schema};
-use crate::time_limits::WAIT_LIMIT;
 
 pub(crate) fn resource() -> Resource {
     let operations = OpenApiRouter::new()
@@ -121,14 +120,7 @@ async fn put_cluster_level(
         level: body.value.level,
     };
     let audit = Audit::named("cluster/level").after(&body.value);
-    let status = carry_out(&read, Ok(request), audit).await?;
-    // The caller's next request may need the level, which only the next check-in tells.
-    let known = read
-        .app
-        .raised_level
-        .wait_for(ClusterLevel(body.value.level));
-    let _elapsed = tokio::time::timeout(WAIT_LIMIT, known).await;
-    Ok(status)
+    carry_out(&read, Ok(request), audit).await
 }
 
 /// Discards the key with which nodes prove that they belong to the cluster, and all join tokens.

@@ -1,7 +1,6 @@
 //! `/v1/tenants/{tenant}/credentials/import`
 
 use std::collections::HashSet;
-use std::sync::Arc;
 
 use axum::response::Response;
 use serde_json::json;
@@ -21,7 +20,6 @@ use crate::request::audit::Audit;
 use crate::request::outcome::Outcome;
 use crate::request::write::{Write, WriteParams};
 use crate::routes::collect;
-use crate::routes::credentials::{check_nodes_read, check_nodes_verify};
 use crate::routing::handler::routes;
 use crate::routing::resource::Resource;
 use crate::tenants::logins::{PolicyChoice, SharedPolicies};
@@ -54,7 +52,6 @@ async fn import_credentials(
         .into_iter()
         .zip(id_starts(random_bytes()?));
     let read: Vec<_> = given.map(|(one, start)| read_one(one, start)).collect();
-    let app = Arc::clone(&write.app);
     write
         .in_tenant(
             &[Scope::CredentialsWrite],
@@ -67,11 +64,6 @@ async fn import_credentials(
                     let imports: Vec<Import<CredentialToImport>> = imports.collect();
                     let new = imports.iter().filter_map(|one| one.as_ref().ok());
                     let new: Vec<&CredentialToImport> = new.collect();
-                    for one in &new {
-                        check_nodes_read(&app, &one.username)?;
-                        check_nodes_verify(&app, Some(&one.password))?;
-                        app.check_variables_of_policy(&one.policy)?;
-                    }
                     let created = tx.import_credentials(tenant.id, &new).await?;
                     let config = tx.config_revision().await?;
                     let audit = audit_of(&new, &created);

@@ -92,7 +92,7 @@ async fn list_credentials(
     Ok(Json(page).into_response())
 }
 
-/// Without a filter it is the name that older control planes give the list, so that cursors pass between them.
+/// Without a filter it is the name that a control plane of 0.5.0 gives the list, so that cursors pass between them.
 fn list_name(tenant: TenantId, filter: &CredentialFilter, online: Option<bool>) -> String {
     if *filter == CredentialFilter::default() && online.is_none() {
         return format!("credentials of {tenant}");

@@ -14,15 +14,13 @@ use tessera_domain::labels::{self, Labels, LabelsPatch};
 use tessera_domain::text::check_username;
 use tessera_domain::text_rule::username_pattern;
 use tessera_domain::{Scope, Violation};
-use tessera_login_methods::password;
 use tessera_store::{
     CredentialNew, CredentialRef, CredentialRow, CredentialUpdate, PasswordUpdate, StoredMessages,
     TenantRow, Tx, WriteCredentialError,
 };
 use tessera_tenancy::names::USERNAME_LEN_MAX;
 use tessera_tenancy::{
-    CertificateFingerprint, CredentialId, DeviceUsername, GeneratedSecret, PasswordHash, Policy,
-    StoredForm, TenantId,
+    CertificateFingerprint, CredentialId, GeneratedSecret, PasswordHash, Policy, TenantId,
 };
 use utoipa_axum::router::OpenApiRouter;
 
@@ -66,7 +64,6 @@ async fn create_credential(
     body: Body<NewCredential>,
 ) -> Result<Response, ApiError> {
     let (policy, secret, mut new) = read_new(&write.app, body.value).await?;
-    let app = Arc::clone(&write.app);
     write
         .in_tenant(
             &[Scope::CredentialsWrite],
@@ -74,10 +71,7 @@ async fn create_credential(
             &body.bytes,
             |tx, tenant| {
                 Box::pin(async move {
-                    check_nodes_read(&app, &new.username)?;
-                    check_nodes_verify(&app, new.password.as_ref())?;
                     new.policy = policy.find(tx, tenant.id).await?;
-                    app.check_variables_of_policy(&new.policy)?;
                     let row = tx.create_credential(tenant.id, &new).await?;
                     let location = format!("/v1/tenants/{}/credentials/{}", tenant.id, row.id);
                     let (revision, config) = (row.revision, row.config_revision);
@@ -127,28 +121,6 @@ async fn read_new(
         labels: new.labels,
     };
     Ok((choice, secret, stored))
-}
-
-/// Refuses a user name while a node could not read it.
-pub(crate) fn check_nodes_read(app: &App, username: &DeviceUsername) -> Result<(), ApiError> {
-    if username.needs_upgraded_nodes() {
-        app.require_stored_form(
-            StoredForm::Logins,
-            "a username that is not 1 to 128 of `A-Z a-z 0-9 . _ ~ : @ -`",
-        )?;
-    }
-    Ok(())
-}
-
-/// Refuses a hash while a node would refuse every password for it.
-pub(crate) fn check_nodes_verify(app: &App, hash: Option<&PasswordHash>) -> Result<(), ApiError> {
-    if hash.is_some_and(password::needs_upgraded_nodes) {
-        app.require_stored_form(
-            StoredForm::Logins,
-            "a password hash that does not say where its salt stands",
-        )?;
-    }
-    Ok(())
 }
 
 /// Gets a credential.
@@ -278,9 +250,6 @@ impl Change {
             Some(choice) => Some(choice.find(tx, tenant).await?),
             None => None,
         };
-        if let Some(policy) = &policy {
-            app.check_variables_of_policy(policy)?;
-        }
         let mut known = old.certificates.iter().map(|one| one.fingerprint);
         let certificates = self
             .certificates
@@ -325,9 +294,6 @@ impl PasswordChange {
         app: &App,
         old: &CredentialRow,
     ) -> Result<Option<PasswordUpdate>, ApiError> {
-        if let Self::Set(_, hash) = &self {
-            check_nodes_verify(app, Some(hash))?;
-        }
         let newest = old.passwords.first().map(|password| &password.hash);
         let is_known = match (&self, newest) {
             (Self::End, newest) => newest.is_none(),

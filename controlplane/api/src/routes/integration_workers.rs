@@ -10,7 +10,7 @@ use tessera_api_types::worker::{
     AssignmentPage, POLL_PATH, PollRequest, PollResponse, REQUEST_BYTES_MAX, RESPONSE_BYTES_MAX,
     STATUSES_MAX, TestOrder,
 };
-use tessera_api_types::{IntegrationWorker, Page};
+use tessera_api_types::{ErrorCode, IntegrationWorker, Page};
 use tessera_domain::Scope;
 use tessera_domain::integration::worker_of;
 use tessera_store::{ActiveTenant, StoreError, Tx, View, WorkerRow};
@@ -24,7 +24,6 @@ use crate::input::list::{ListParams, Paging};
 use crate::integrations::opened::Opened;
 use crate::integrations::reports;
 use crate::request::read::Read;
-use crate::routing::edge::is_from_worker;
 use crate::routing::handler::routes;
 use crate::routing::resource::Resource;
 
@@ -69,18 +68,17 @@ async fn list_integration_workers(
     Ok(Json(page).into_response())
 }
 
+/// The edge has checked the worker's token.
 async fn take_poll(
     State(app): State<Arc<App>>,
     request: Request,
 ) -> Result<Json<PollResponse>, ApiError> {
-    if !is_from_worker(&app, request.headers()) {
-        return Err(ApiError::unauthenticated(match app.integration_key {
-            Some(_) => "the worker's key is not in the integration.key of this control plane",
-            None => "this control plane accepts no workers: start it with --integration-key-file",
-        }));
-    }
     let bytes = read_body(request, REQUEST_BYTES_MAX).await?;
     let poll: PollRequest = read_json(&bytes, |_| Vec::new())?;
+    if !poll.accepts_copies {
+        let detail = "this worker is too old for this control plane: upgrade it";
+        return Err(ApiError::new(ErrorCode::UpgradeNeeded, detail));
+    }
     let count = poll.statuses.len().max(poll.test_results.len());
     if count > STATUSES_MAX {
         return Err(ApiError::malformed(format!(
@@ -155,7 +153,6 @@ async fn read_page(
         for assignment in own
             .into_iter()
             .filter_map(|consumer| integration.assignment(tenant, consumer))
-            .filter(|assignment| poll.accepts_copies || !assignment.is_copy())
         {
             bytes += serde_json::to_vec(&assignment).map_or(0, |json| json.len());
             assignments.push(assignment);

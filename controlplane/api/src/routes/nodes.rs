@@ -9,7 +9,7 @@ use tessera_domain::Scope;
 use tessera_push::NodeView;
 use tessera_push::nodes::LIVE_FOR;
 use tessera_store::CheckInRow;
-use tessera_tenancy::{Incarnation, NodeId};
+use tessera_tenancy::{ClusterLevel, Incarnation, NodeId};
 use time::OffsetDateTime;
 use utoipa_axum::router::OpenApiRouter;
 
@@ -20,9 +20,9 @@ use crate::request::read::Read;
 use crate::routing::handler::routes;
 use crate::routing::resource::Resource;
 
-/// The problem of a node that is gone, and goes on serving because its version does not check in.
-const UNCHECKED: &str = "this node is no member of the accepted cluster, and its version does not stop serving \
-    devices by itself: stop it";
+/// The problem of a node that does not know [`ClusterLevel::FLOOR`]. It gets the configuration, but may refuse any part of it.
+const OUTDATED: &str = "this node is too old for this control plane, or `--cluster-level-max` holds it at a former level: \
+    upgrade it, and remove that flag";
 
 pub(crate) fn resource() -> Resource {
     Resource::new(OpenApiRouter::new().routes(routes!(list_nodes)))
@@ -72,9 +72,6 @@ fn statuses(
     }
     for (node, status) in &mut nodes {
         status.gone = gone.contains(node);
-        if status.gone && status.live && status.cluster.is_none() {
-            status.problem = Some(UNCHECKED.to_owned());
-        }
     }
     nodes
 }
@@ -84,7 +81,9 @@ fn status_of(view: &NodeView) -> NodeStatus {
     let mut status = seen(view.node, view.incarnation, silent_for);
     if let Some(report) = &view.report {
         status.applied_revision = Some(report.revision.0);
-        status.problem.clone_from(&report.problem);
+        let is_outdated = report.level_max < Some(ClusterLevel::FLOOR);
+        let outdated = is_outdated.then(|| OUTDATED.to_owned());
+        status.problem = both(outdated, report.problem.clone());
     }
     status
 }
@@ -100,7 +99,7 @@ fn seen(node: NodeId, incarnation: Incarnation, silent_for: Duration) -> NodeSta
 }
 
 fn add_profile(status: &mut NodeStatus, row: CheckInRow) {
-    // The node has gone back to a version that does not check in.
+    // The node has restarted, and not checked in since.
     if row.incarnation.0 < status.incarnation {
         return;
     }
@@ -115,6 +114,10 @@ fn add_profile(status: &mut NodeStatus, row: CheckInRow) {
         .map(ToString::to_string)
         .collect();
     status.push_key_fingerprints = profile.push_keys.iter().map(ToString::to_string).collect();
-    let problems = profile.problem.into_iter().chain(status.problem.take());
-    status.problem = problems.reduce(|first, second| format!("{first}; {second}"));
+    status.problem = both(profile.problem, status.problem.take());
+}
+
+fn both(first: Option<String>, second: Option<String>) -> Option<String> {
+    let problems = first.into_iter().chain(second);
+    problems.reduce(|first, second| format!("{first}; {second}"))
 }

@@ -234,7 +234,7 @@ pub(crate) async fn put<T: ObjectResource>(
                 let object = T::object(value, checked_name(&name)?, &context)?;
                 check_size(&object)?;
                 if former.is_none() {
-                    make_room(&app, tx, &tenant, T::TYPE).await?;
+                    make_room(tx, &tenant, T::TYPE).await?;
                 }
                 store::<T>(tx, &tenant, former, object).await
             })
@@ -302,13 +302,12 @@ pub(crate) async fn change<T: ObjectResource>(
 
 /// Creates an object that the server has chosen. The transaction has locked the tenant, and found the name free.
 pub(crate) async fn create<T: ObjectResource>(
-    app: &App,
     tx: &mut Tx,
     tenant: &TenantRow,
     id: ObjectId,
     object: &TenantObject,
 ) -> Result<Audit, ApiError> {
-    make_room(app, tx, tenant, T::TYPE).await?;
+    make_room(tx, tenant, T::TYPE).await?;
     let policies = SharedPolicies::read(tx, tenant.id).await?;
     let row = tx.create_object(tenant.id, id, object).await?;
     Ok(audit_of::<T>(
@@ -321,16 +320,15 @@ pub(crate) async fn create<T: ObjectResource>(
 
 /// Refuses unless the tenant may have another object of this type. An expired ban is deleted if that makes room for it.
 async fn make_room(
-    app: &App,
     tx: &mut Tx,
     tenant: &TenantRow,
     object_type: ObjectType,
 ) -> Result<(), ApiError> {
     let counts = tx.object_counts(tenant.id).await?.with(object_type);
-    let Err(refusal) = check_counts(app, &counts) else {
+    let Err(refusal) = check_counts(&counts) else {
         return Ok(());
     };
-    check_counts(app, &counts.without(ObjectType::Ban))?;
+    check_counts(&counts.without(ObjectType::Ban))?;
     let expired = tx.oldest_expired_ban(tenant.id, unix_now()).await?;
     let expired = expired.ok_or(refusal)?;
     let policies = SharedPolicies::read(tx, tenant.id).await?;

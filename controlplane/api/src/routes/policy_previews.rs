@@ -50,7 +50,6 @@ async fn preview_policy(
         .unwrap_or_else(|_| Err(ApiError::unavailable()))?;
     let statements = body.value.statements.into_iter().map(Statement::from);
     let statements = policy::check_statements("/statements", statements.collect())?;
-    read.app.check_variables(&statements)?;
     let (permit, app) = (
         read.app.previews.try_acquire(Holder::from(&tenant))?,
         read.app.clone(),

@@ -15,7 +15,7 @@ use serde::de::DeserializeOwned;
 use tessera_api_types::ErrorCode;
 use tessera_api_types::headers::SIGNATURE;
 use tessera_push::stream::LINES_WAITING_MAX;
-use tessera_push::{Ahead, Position, PushSource as _, StreamRequest, serve_stream, start_for};
+use tessera_push::{Position, PushSource as _, StreamRequest, serve_stream, start_for};
 use tessera_tenancy::{
     ChangeId, ConfigReport, HistoryPoint, Incarnation, NodeId, Revision, TimelineId, decode_hex,
 };
@@ -46,9 +46,8 @@ struct StreamParams {
     nonce: String,
     timeline: String,
     after: u64,
-    /// The id of the change `after`, empty if it is not known. Nodes of version 0.1.0 do not send
-    /// it.
-    change: Option<String>,
+    /// The id of the change `after`, empty if it is not known.
+    change: String,
 }
 
 async fn open_stream(
@@ -73,7 +72,7 @@ async fn open_stream(
         incarnation: Incarnation(params.incarnation),
         nonce: params.nonce,
         timeline: head.timeline,
-        start: start_for(&position, &head, found)?,
+        start: start_for(&position, &head, found),
     };
     let Ok(permit) = app.streams.clone().try_acquire_owned() else {
         return Err(ApiError::new(
@@ -146,9 +145,9 @@ fn position_of(params: &StreamParams) -> Result<Position, ApiError> {
             Some(known.ok_or_else(|| invalid("`timeline` is 32 hexadecimal digits, or empty"))?)
         }
     };
-    let change = match params.change.as_deref() {
-        None | Some("") => None,
-        Some(text) => {
+    let change = match params.change.as_str() {
+        "" => None,
+        text => {
             let known = ChangeId::from_hex(text);
             Some(known.ok_or_else(|| invalid("`change` is 32 hexadecimal digits, or empty"))?)
         }
@@ -159,13 +158,5 @@ fn position_of(params: &StreamParams) -> Result<Position, ApiError> {
             revision: Revision(params.after),
             change,
         },
-        knows_change_ids: params.change.is_some(),
     })
-}
-
-impl From<Ahead> for ApiError {
-    fn from(ahead: Ahead) -> Self {
-        tracing::error!(%ahead, "a node is refused");
-        Self::new(ErrorCode::HistoryLost, ahead.to_string())
-    }
 }

@@ -6,11 +6,11 @@ pub(crate) mod reader;
 
 use axum::response::{IntoResponse, Json, Response};
 use serde::Deserialize;
-use tessera_api_types::{DroppedMessages, ErrorCode, Page, QueuedMessage};
+use tessera_api_types::{DroppedMessages, Page, QueuedMessage};
 use tessera_domain::Scope;
+use tessera_tenancy::NodeRequestKind;
 use tessera_tenancy::queues::QueueName;
 use tessera_tenancy::stored::{StoredRequest, StoredResponse};
-use tessera_tenancy::{NodeRequestKind, StoredForm};
 use utoipa_axum::router::OpenApiRouter;
 
 use self::reader::{QueueReader, QueuedPartParams};
@@ -80,7 +80,7 @@ async fn list_queued_messages(
 /// Gets a message in a client's queue, with up to 256 KiB of its payload.
 ///
 /// Get the rest of a longer payload with `offset`. 404 if the message has left the queue. 409 `upgrade_needed`: the cluster's
-/// level is below 6.
+/// upgrade is not finished.
 #[utoipa::path(get, path = "/v1/tenants/{tenant}/clients/{client_id}/queue/message", tag = "clients",
     params(("tenant" = String, Path, description = "Its id or slug"),
         ("client_id" = String, Path, description = "Its client identifier"), QueuedPartParams),
@@ -104,7 +104,7 @@ async fn get_queued_message(
 /// Drops up to 1,000 of the oldest messages in a client's queue. Its session and its connection stay.
 ///
 /// A message that is already on its way may still arrive. While `more` is true, call again. 404 if the client has no stored
-/// session. 409 `upgrade_needed`: the cluster's level is below 4.
+/// session.
 #[utoipa::path(delete, path = "/v1/tenants/{tenant}/clients/{client_id}/queue", tag = "clients",
     params(("tenant" = String, Path, description = "Its id or slug"),
         ("client_id" = String, Path, description = "Its client identifier"), DropParams),
@@ -116,8 +116,6 @@ async fn drop_queued_messages(
 ) -> Result<Response, ApiError> {
     let (tx, tenant) = read.begin_tenant(Scope::MessagesWrite, &tenant).await?;
     tx.commit().await?;
-    read.app
-        .require_stored_form(StoredForm::DropQueued, "dropping queued messages")?;
     let client = find_client(&read.app, tenant.id, &client_id).await?;
     let audit = Audit::of("clients", format!("{client_id}/queue"));
     read.record_order(audit.in_tenant(&tenant)).await?;
@@ -143,20 +141,8 @@ async fn drop_queued_messages(
 }
 
 fn refusal(response: &StoredResponse, client_id: &str) -> ApiError {
-    match response {
-        StoredResponse::NoSession => ApiError::no_such("persistent session", client_id),
-        StoredResponse::UpgradeNeeded => {
-            let detail = "dropping queued messages is not available until the cluster is upgraded";
-            ApiError::new(ErrorCode::UpgradeNeeded, detail)
-        }
-        StoredResponse::Retained { .. }
-        | StoredResponse::RetainedLevels { .. }
-        | StoredResponse::Purged { .. }
-        | StoredResponse::Queue { .. }
-        | StoredResponse::Queues { .. }
-        | StoredResponse::QueueEntries { .. }
-        | StoredResponse::Dropped { .. }
-        | StoredResponse::Receivers(_)
-        | StoredResponse::Unknown => no_response(),
+    match *response == StoredResponse::NoSession {
+        true => ApiError::no_such("persistent session", client_id),
+        false => no_response(),
     }
 }

@@ -12,7 +12,7 @@ use tessera_api_types::{ErrorCode, Page, Template, TemplatePut};
 use tessera_domain::Scope;
 use tessera_domain::template::TEMPLATES_MAX;
 use tessera_store::{TemplateRow, Tx};
-use tessera_tenancy::{ClusterLevel, ObjectId, OrganizationId};
+use tessera_tenancy::{ObjectId, OrganizationId};
 use utoipa_axum::router::OpenApiRouter;
 
 use self::saving::Saving;
@@ -112,7 +112,6 @@ async fn put_template(
     let writing = write.in_organization(&scopes, &organization, &bytes, move |tx, organization| {
         Box::pin(async move {
             let (app, name) = (&saving.app, checked_name(&name)?);
-            app.require_raised_level(ClusterLevel::TEMPLATES, "a template")?;
             let former = tx.lock_template(organization.id, &name).await?;
             let id = match &former {
                 Some(former) => precondition.check(former.revision).map(|()| former.id)?,

@@ -40,7 +40,8 @@ use crate::routes::operations;
 use crate::routing::handler::routes;
 use crate::routing::resource::{Resource, text_schema};
 use crate::shape;
-use crate::templates::attaching::{self, AwaitedCopies};
+use crate::templates::attaching;
+use crate::templates::awaited_copies::AwaitedCopies;
 use crate::templates::forced::{ForceParams, ForcedWrite};
 use crate::templates::managed::refuse_managed_settings;
 use crate::tenants::suspension::refuse_suspended_tenant;
@@ -116,8 +117,8 @@ async fn get_tenant(read: Read, At(name): At<String>) -> Result<Response, ApiErr
 
 /// Changes a tenant's plan, labels, settings, template or protection against deletion.
 ///
-/// A merge patch: what is absent stays, a label that is null is removed, a setting that is null gets
-/// the value of a new tenant. Changing the plan needs the scope `plans:assign`. Overrides of quotas stay.
+/// A merge patch: what is absent stays, a label that is null is removed, a setting that is null follows
+/// its default. Changing the plan needs the scope `plans:assign`. Overrides of quotas stay.
 /// A customer chooses among the plans of its organization, at most 10 times in 24 hours.
 /// A changed setting applies to the next message of connected devices.
 ///
@@ -158,12 +159,11 @@ async fn patch_tenant(
                     Some(None) => BTreeMap::new(),
                     None => old.labels.clone(),
                 };
-                let settings = with_settings(&app, &old, &patch)?;
+                let settings = with_settings(&old, &patch)?;
                 let template = match template {
-                    Some(name) => Some(
-                        attaching::prepare_change((&app, &caller), tx, &old, name.as_deref())
-                            .await?,
-                    ),
+                    Some(name) => {
+                        Some(attaching::prepare_change(&caller, tx, &old, name.as_deref()).await?)
+                    }
                     None => refuse_managed_settings(&old, &patch).map(|()| None)?,
                 };
                 let plan = match plan {

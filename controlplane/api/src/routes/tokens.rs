@@ -1,7 +1,5 @@
 //! `/v1/tenants/{tenant}/tokens`
 
-use std::sync::Arc;
-
 use axum::response::Response;
 use tessera_api_types::{NewToken, Secret, Token, TokenIssuer};
 use tessera_domain::Scope;
@@ -13,14 +11,12 @@ use tessera_tenancy::{ObjectId, ObjectType, Statement, TenantObject};
 use time::OffsetDateTime;
 use utoipa_axum::router::OpenApiRouter;
 
-use crate::app::App;
 use crate::error::ApiError;
 use crate::input::extract::{At, Body};
 use crate::input::list::unix_now;
 use crate::random::random_bytes;
 use crate::request::outcome::{Audited, Outcome};
 use crate::request::write::Write;
-use crate::routes::credentials::check_nodes_read;
 use crate::routes::{collect, objects};
 use crate::routing::handler::routes;
 use crate::routing::resource::Resource;
@@ -49,14 +45,12 @@ async fn create_token(
     body: Body<NewToken>,
 ) -> Result<Response, ApiError> {
     let claims = claims_of(body.value, unix_now())?;
-    let app = Arc::clone(&write.app);
     write
         .repeatably_in_tenant(Scope::TokensWrite, &tenant, |tx, tenant| {
             Box::pin(async move {
-                check_nodes_read(&app, &claims.username)?;
                 match IssuerRows::read(tx, &tenant).await?.sign(&claims) {
                     Some(token) => Ok(token.unaudited()),
-                    None => sign_first(&app, tx, &tenant, &claims).await,
+                    None => sign_first(tx, &tenant, &claims).await,
                 }
             })
         })
@@ -87,7 +81,6 @@ fn claims_of(new: NewToken, now: u64) -> Result<TokenClaims, ApiError> {
 
 /// Creates the issuer, unless another request has done so before this one got the tenant's lock.
 async fn sign_first(
-    app: &App,
     tx: &mut Tx,
     tenant: &TenantRow,
     claims: &TokenClaims,
@@ -102,7 +95,7 @@ async fn sign_first(
     let id = ObjectId::from_bytes(random_bytes()?);
     let issuer = before.issuers().new_issuer(id, &random_bytes()?);
     let issuer = TenantObject::TokenIssuer(issuer.ok_or_else(cannot_sign)?);
-    let audit = objects::create::<TokenIssuer>(app, tx, tenant, id, &issuer).await?;
+    let audit = objects::create::<TokenIssuer>(tx, tenant, id, &issuer).await?;
     let token = IssuerRows::read(tx, tenant).await?.sign(claims);
     Ok(token.ok_or_else(cannot_sign)?.audited(audit))
 }

@@ -93,12 +93,11 @@ async fn adopt_unknown_tenant(
 ) -> Result<Response, ApiError> {
     let UnknownTenantAdopt { slug, plan } = body.value;
     let wanted = CheckedTenant::of(&slug, &plan)?;
-    let app = write.app.clone();
     write
         .on_platform(Scope::TenantsManage, &body.bytes, move |tx| {
             Box::pin(async move {
                 let tenant = found(tx, &name).await?;
-                adopt(&app, tx, tenant, wanted).await
+                adopt(tx, tenant, wanted).await
             })
         })
         .await

@@ -2,7 +2,7 @@
 
 use std::panic::AssertUnwindSafe;
 use std::pin::pin;
-use std::sync::Arc;
+use std::sync::{Arc, Once};
 
 use axum::extract::rejection::RawPathParamsRejection;
 use axum::extract::{RawPathParams, Request, State};
@@ -12,6 +12,7 @@ use axum::response::{IntoResponse, Response};
 use futures_util::FutureExt as _;
 use tessera_api_types::ErrorCode;
 use tessera_api_types::headers::{PROBLEM_JSON, REQUEST_ID};
+use tessera_api_types::worker::POLL_PATH;
 use tessera_http_server::Peer;
 use tessera_tenancy::{FrameKey, encode_hex};
 use tokio::sync::Semaphore;
@@ -120,7 +121,7 @@ pub(crate) async fn no_method(State(app): State<Arc<App>>, request: Request) -> 
 }
 
 async fn bounded(app: &App, about: &RequestSubject, mut request: Request, next: Next) -> Response {
-    let permits = match RequestPermits::try_acquire(permits_for(app, &request)) {
+    let permits = match permits_for(app, &request).and_then(RequestPermits::try_acquire) {
         Ok(permits) => permits,
         Err(refused) => return refused.into_response(),
     };
@@ -141,33 +142,46 @@ async fn bounded(app: &App, about: &RequestSubject, mut request: Request, next: 
     outcome.unwrap_or_else(|_| ApiError::internal().into_response())
 }
 
-/// Strangers who never send their bodies must keep neither customers nor nodes out, so each of the three has its own permits.
-fn permits_for<'a>(app: &'a App, request: &Request) -> &'a Arc<Semaphore> {
+/// Strangers who never send their bodies must not keep nodes out. So nodes have their own permits, and prove themselves in the head.
+fn permits_for<'a>(app: &'a App, request: &Request) -> Result<&'a Arc<Semaphore>, ApiError> {
     let (method, uri) = (request.method(), request.uri());
     if !uri.path().starts_with("/internal/") || uri.path() == BACKUPS_PATH {
-        return &app.requests;
+        return Ok(&app.requests);
     }
-    if is_from_worker(app, request.headers()) {
-        return &app.signed_node_requests;
+    if uri.path() == POLL_PATH {
+        return require_worker(app, request.headers()).map(|()| &app.signed_node_requests);
     }
     let target = uri.path_and_query().map_or("", |target| target.as_str());
     let signature = request.headers().get(FrameKey::HEAD_SIGNATURE_HEADER);
     let verifies = |given: &str| app.push_key.verifies_head(method.as_str(), target, given);
-    match signature.is_some_and(|given| given.to_str().is_ok_and(verifies)) {
-        true => &app.signed_node_requests,
-        false => &app.unsigned_node_requests,
+    match signature.map(|given| given.to_str().is_ok_and(verifies)) {
+        Some(true) => Ok(&app.signed_node_requests),
+        Some(false) => Err(ApiError::unauthenticated(
+            "the node's key is not in the push.key of this control plane",
+        )),
+        None => Err(unsigned()),
     }
 }
 
-/// Whether a request has the token of the workers of integrations.
-pub(crate) fn is_from_worker(app: &App, headers: &HeaderMap) -> bool {
+fn unsigned() -> ApiError {
+    const DETAIL: &str = "the signature of a node is needed; a node that sends none is too old for this control plane, so upgrade it";
+    // A node logs only the status. Anybody can send such requests, so they must not fill the log.
+    static LOGGED: Once = Once::new();
+    LOGGED.call_once(|| tracing::warn!("a request to a path of nodes is refused: {DETAIL}"));
+    ApiError::unauthenticated(DETAIL)
+}
+
+/// Refuses a request that lacks the token of the workers of integrations.
+fn require_worker(app: &App, headers: &HeaderMap) -> Result<(), ApiError> {
     let token = headers
         .get(header::AUTHORIZATION)
         .and_then(|value| value.to_str().ok()?.strip_prefix("Bearer "));
-    app.integration_key
-        .as_ref()
-        .zip(token)
-        .is_some_and(|(key, token)| key.accepts(token))
+    let detail = match &app.integration_key {
+        Some(key) if token.is_some_and(|token| key.accepts(token)) => return Ok(()),
+        Some(_) => "the worker's key is not in the integration.key of this control plane",
+        None => "this control plane accepts no workers: start it with --integration-key-file",
+    };
+    Err(ApiError::unauthenticated(detail))
 }
 
 /// Refuses headers that no route accepts.

@@ -1,33 +1,23 @@
 //! Gives a tenant the template that a request names, in the transaction of that request.
 
-use std::sync::{Arc, OnceLock};
-
-use axum::http::StatusCode;
-use axum::response::Response;
-use futures_util::future::join_all;
 use tessera_api_types::ErrorCode;
 use tessera_domain::Violation;
 use tessera_store::{StoreError, TemplateRow, TenantRow, Tx, View};
-use tessera_tenancy::{ClusterLevel, ObjectId, OrganizationId, TenantId, TenantStatus};
-use tokio::time::timeout;
+use tessera_tenancy::OrganizationId;
 
 use super::copying;
 use super::forced::Backlogs;
 use crate::access::caller::Caller;
 use crate::app::App;
 use crate::error::ApiError;
-use crate::integrations::waiting::{self, Subscription};
-use crate::request::write::Write;
 use crate::restoring::refuse_while_restoring_logins;
 
 /// Finds and holds the template that a body names. The transaction sees the organization.
 pub(crate) async fn find(
-    app: &App,
     tx: &mut Tx,
     organization: Option<OrganizationId>,
     name: &str,
 ) -> Result<TemplateRow, ApiError> {
-    app.require_raised_level(ClusterLevel::TEMPLATES, "a template")?;
     let found = match (organization, name.parse()) {
         (Some(organization), Ok(name)) => tx.share_template(organization, &name).await?,
         (None, _) | (_, Err(_)) => None,
@@ -39,7 +29,7 @@ pub(crate) async fn find(
 /// Takes the locks for giving a locked tenant another template or none, and returns that template. The caller needs the
 /// scopes for what the tenant loses and for what it gets.
 pub(crate) async fn prepare_change(
-    (app, caller): (&App, &Caller),
+    caller: &Caller,
     tx: &mut Tx,
     tenant: &TenantRow,
     name: Option<&str>,
@@ -56,7 +46,7 @@ pub(crate) async fn prepare_change(
         (None, _) | (_, None) => None,
     };
     let wanted = match name {
-        Some(name) => Some(find(app, tx, tenant.organization, name).await?),
+        Some(name) => Some(find(tx, tenant.organization, name).await?),
         None => None,
     };
     tx.set_view(View::Tenant(tenant.id)).await?;
@@ -78,58 +68,4 @@ pub(crate) async fn attach(
     Box::pin(copying::apply(app, tx, tenant, template, backlogs)).await?;
     let row = tx.lock_tenant(tenant.id).await?;
     Ok(row.ok_or(StoreError::Corrupt("tenant that this transaction wrote"))?)
-}
-
-/// Makes `wait=applied` also wait until the copies of integrations have subscribed. Only then is a first message sure to arrive.
-#[derive(Clone)]
-pub(crate) struct AwaitedCopies {
-    app: Arc<App>,
-    /// `None` if the request does not wait.
-    tenant: Option<Arc<OnceLock<TenantId>>>,
-}
-
-impl AwaitedCopies {
-    pub(crate) fn of(write: &Write) -> Self {
-        Self {
-            app: Arc::clone(&write.app),
-            tenant: write.waits().then(Arc::default),
-        }
-    }
-
-    /// Call it in the transaction, with the tenant as that leaves it.
-    pub(crate) fn note(&self, tenant: &TenantRow) {
-        if let Some(awaited) = &self.tenant
-            && tenant.template.is_some()
-            && tenant.effective_status() == TenantStatus::Active
-        {
-            awaited.get_or_init(|| tenant.id);
-        }
-    }
-
-    /// Turns the response into 202 if a copy has not subscribed in time.
-    pub(crate) async fn wait(self, mut response: Response) -> Response {
-        let Some(tenant) = self.tenant.as_ref().and_then(|awaited| awaited.get()) else {
-            return response;
-        };
-        if !self.have_subscribed(*tenant).await {
-            *response.status_mut() = StatusCode::ACCEPTED;
-        }
-        response
-    }
-
-    async fn have_subscribed(&self, tenant: TenantId) -> bool {
-        let Ok(Ok(copies)) = timeout(self.app.database_limit, self.copies(tenant)).await else {
-            return false;
-        };
-        let wait = |id| waiting::subscription(&self.app, tenant, id);
-        let ends = join_all(copies.into_iter().map(wait)).await;
-        !ends.contains(&Subscription::Missing)
-    }
-
-    async fn copies(&self, tenant: TenantId) -> Result<Vec<ObjectId>, StoreError> {
-        let mut tx = self.app.store.begin(View::Tenant(tenant)).await?;
-        let copies = tx.copy_ids(tenant).await?;
-        tx.commit().await?;
-        Ok(copies)
-    }
 }

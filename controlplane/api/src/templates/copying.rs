@@ -52,7 +52,7 @@ pub(crate) async fn apply(
     tx.lock_revision_counter().await?;
     tx.set_template_caps(tenant.id, &contents.caps).await?;
     write_settings(tx, tenant, contents).await?;
-    write_objects(app, tx, tenant.id, &objects).await?;
+    write_objects(tx, tenant.id, &objects).await?;
     let copies = present.iter().filter(|row| row.is_copy).map(|row| row.id);
     if objects.copies != BTreeSet::from_iter(copies) {
         tx.mark_copies(tenant.id, objects.copies).await?;
@@ -134,12 +134,7 @@ async fn write_settings(
     Ok(())
 }
 
-async fn write_objects(
-    app: &App,
-    tx: &mut Tx,
-    tenant: TenantId,
-    plan: &ObjectPlan,
-) -> Result<(), ApiError> {
+async fn write_objects(tx: &mut Tx, tenant: TenantId, plan: &ObjectPlan) -> Result<(), ApiError> {
     let mut has_more = false;
     for write in &plan.writes {
         match write {
@@ -161,7 +156,7 @@ async fn write_objects(
         }
     }
     if has_more {
-        check_counts(app, &tx.object_counts(tenant).await?)?;
+        check_counts(&tx.object_counts(tenant).await?)?;
     }
     Ok(())
 }

@@ -3,12 +3,11 @@
 use tessera_api_types::ErrorCode;
 use tessera_domain::object_counts::ObjectCounts;
 use tessera_store::{CreateObjectError, PolicyUsers, Tx};
-use tessera_tenancy::{ObjectId, StoredForm, TenantId, TenantObject};
+use tessera_tenancy::{ObjectId, TenantId, TenantObject};
 
-use crate::app::App;
 use crate::error::ApiError;
 
-pub(crate) fn check_counts(app: &App, counts: &ObjectCounts) -> Result<(), ApiError> {
+pub(crate) fn check_counts(counts: &ObjectCounts) -> Result<(), ApiError> {
     if !counts.are_allowed() {
         let detail = format!(
             "a tenant may have {} each of policies, token issuers, certificate authorities, login webhooks, event webhooks, \
@@ -17,10 +16,6 @@ pub(crate) fn check_counts(app: &App, counts: &ObjectCounts) -> Result<(), ApiEr
             TenantObject::SHARED_MAX
         );
         return Err(ApiError::new(ErrorCode::QuotaExceeded, detail));
-    }
-    if counts.need_level_5() {
-        let what = "a tenant with so many policies, issuers, webhooks and bans";
-        app.require_stored_form(StoredForm::ReservedObjects, what)?;
     }
     Ok(())
 }

@@ -10,7 +10,7 @@ const BANS: &str = "/v1/tenants/acme/bans";
 const PATH: &str = "/v1/tenants/acme/bans/floods";
 
 #[tokio::test]
-async fn a_ban_is_kept_as_it_was_written_and_waits_for_upgraded_nodes() {
+async fn a_ban_is_kept_as_it_was_written() {
     let rig = Rig::start().await;
     rig.tenant("acme").await;
     let mut body = json!({"client_ids": ["z", "a/#\u{1b}水"], "usernames": ["eve"], "reason": "floods",
@@ -37,8 +37,6 @@ async fn a_ban_is_kept_as_it_was_written_and_waits_for_upgraded_nodes() {
     replacing().expect(412).await;
     assert_eq!(rig.get(PATH).expect(200).await.json(), replaced);
 
-    be_live(&rig, 7, None).await;
-    rig.put(PATH, &body).refused(409, "upgrade_needed").await;
     rig.delete(PATH).expect(204).await;
     rig.get(PATH).refused(404, "not_found").await;
 }
@@ -121,7 +119,7 @@ async fn expired_bans_make_room_and_others_stay() {
 }
 
 #[tokio::test]
-async fn bans_leave_room_for_other_types_as_far_as_the_nodes_can_read_them() {
+async fn bans_leave_room_for_other_types() {
     let rig = full_of_bans(0).await;
     token(&rig).expect(200).await;
     let webhook = |n: u32| {
@@ -130,10 +128,7 @@ async fn bans_leave_room_for_other_types_as_far_as_the_nodes_can_read_them() {
             &json!({"url": "https://example.com"}),
         )
     };
-    be_live(&rig, 7, Some(ClusterLevel(4))).await;
-    webhook(0).refused(409, "upgrade_needed").await;
     ban(&rig, "floods").expect(200).await;
-    be_live(&rig, 7, Some(ClusterLevel(5))).await;
     for n in 0..32 {
         webhook(n).expect(201).await;
     }

@@ -43,21 +43,14 @@ fn check_in(cluster: u8, members: &[u64]) -> CheckIn {
 
 async fn send(rig: &Rig, check_in: &CheckIn) -> CheckInResponse {
     let body = serde_json::to_string(check_in).unwrap();
-    let call = rig.call(Method::POST, PATH);
-    let call = call.header(
-        "x-tessera-signature",
-        &Rig::push_key().sign(body.as_bytes()),
-    );
-    let answer = call.raw("application/json", body).expect(200).await;
+    let answer = rig.post_as_node(PATH, body).expect(200).await;
     assert!(Rig::push_key().verifies(answer.text.as_bytes(), answer.header("x-tessera-signature")));
     serde_json::from_str(&answer.text).unwrap()
 }
 
-/// Node 1 knows the latest level, and says that its cluster has this one.
-pub(crate) async fn be_raised_to(rig: &Rig, level: u16) {
-    let mut told = check_in(1, &[1]);
-    told.profile.level = Some(ClusterLevel(level));
-    assert_eq!(send(rig, &told).await.refusal, None);
+/// Node 1 is accepted, and live.
+pub(crate) async fn be_checked_in(rig: &Rig) {
+    assert_eq!(send(rig, &check_in(1, &[1])).await.refusal, None);
     be_live(rig, 1, Some(ClusterLevel::LATEST)).await;
 }
 
@@ -180,7 +173,7 @@ async fn a_removed_node_is_forgotten_a_day_after_its_cluster_has_stopped_naming_
 async fn nothing_waits_for_a_node_that_was_removed() {
     let rig = Rig::start().await;
     rig.tenant("acme").await;
-    // Its version does not check in. It keeps its stream open, and applies nothing.
+    // It keeps its stream open, and applies nothing.
     let mut lost = Node::open(&rig, 2, None, 0).await;
     lost.snapshot().await;
     let mut member = check_in(1, &[1, 2]);
@@ -214,6 +207,21 @@ async fn nothing_waits_for_a_node_that_was_removed() {
         "{}",
         clients.text
     );
+}
+
+#[tokio::test]
+async fn a_node_that_does_not_know_the_lowest_level_is_listed_with_that_problem() {
+    let rig = Rig::start().await;
+    for level_max in [None, Some(ClusterLevel(ClusterLevel::FLOOR.0 - 1))] {
+        be_live(&rig, 1, level_max).await;
+        let problem = listed(&rig, 1).await["problem"].to_string();
+        assert!(
+            problem.contains("too old for this control plane"),
+            "{problem}"
+        );
+    }
+    be_live(&rig, 1, Some(ClusterLevel::FLOOR)).await;
+    assert!(listed(&rig, 1).await["problem"].is_null());
 }
 
 #[tokio::test]
@@ -293,37 +301,6 @@ async fn resources_are_listed_only_while_the_node_reports_them() {
         send(&rig, check_in).await;
         set_ages(&rig, 1, minutes, 60).await;
         assert_eq!(listed(&rig, 1).await.get("resources"), expected);
-    }
-}
-
-#[tokio::test]
-async fn what_needs_level_5_is_refused_until_the_accepted_cluster_is_raised() {
-    let mut rig = Rig::start().await;
-    rig.post(
-        "/v1/tenants",
-        &json!({"slug": "acme", "plan": "enterprise"}),
-    )
-    .expect(201)
-    .await;
-    be_raised_to(&rig, 4).await;
-    let mut stranger = check_in(2, &[2]);
-    stranger.profile.level = Some(ClusterLevel(5));
-    assert!(send(&rig, &stranger).await.refusal.is_some());
-    rig.restart().await;
-    let webhook = json!({"url": "https://example.com/hook", "format": "single"});
-    let resources = [
-        (
-            "/v1/tenants/acme/integrations/main",
-            integrations::body("http", json!({})),
-        ),
-        ("/v1/tenants/acme/event-webhooks/main", webhook),
-    ];
-    for (path, body) in &resources {
-        rig.put(path, body).refused(409, "upgrade_needed").await;
-    }
-    be_raised_to(&rig, 5).await;
-    for (path, body) in &resources {
-        rig.put(path, body).expect(201).await;
     }
 }
 

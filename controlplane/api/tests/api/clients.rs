@@ -146,8 +146,14 @@ async fn fetch(client: &Client, url: &str, node: u64) -> Vec<NodeRequest> {
 }
 
 async fn signed(client: &Client, url: &str, body: String) -> reqwest::Response {
-    let signature = Rig::push_key().sign(body.as_bytes());
-    let request = client.post(url).header("x-tessera-signature", signature);
+    let (key, url) = (Rig::push_key(), reqwest::Url::parse(url).unwrap());
+    let request = client
+        .post(url.clone())
+        .header(
+            "x-tessera-head-signature",
+            key.sign_head("POST", url.path()),
+        )
+        .header("x-tessera-signature", key.sign(body.as_bytes()));
     request.body(body).send().await.unwrap()
 }
 
@@ -392,6 +398,10 @@ async fn nobody_fetches_requests_without_the_key_of_the_nodes() {
     for path in ["/internal/v1/questions", "/internal/v1/answers"] {
         let call = rig
             .call(Method::POST, path)
+            .header(
+                "x-tessera-head-signature",
+                &Rig::push_key().sign_head("POST", path),
+            )
             .header("x-tessera-signature", "00");
         call.refused(401, "unauthenticated").await;
     }

@@ -186,7 +186,7 @@ async fn a_copy_that_was_replaced_or_cancelled_is_erased_and_never_used() {
 }
 
 #[tokio::test]
-async fn a_conversion_needs_the_platform_and_upgraded_nodes_and_excludes_a_restore() {
+async fn a_conversion_needs_the_platform_and_excludes_a_restore() {
     let rig = Rig::start().await;
     let acme = rig.tenant("acme").await;
     let wanted = Box::new(Restore {
@@ -210,8 +210,6 @@ async fn a_conversion_needs_the_platform_and_upgraded_nodes_and_excludes_a_resto
         .await;
     restore().expect(200).await;
     convert().refused(409, "restore_in_progress").await;
-    be_live(&rig, 1, Some(ClusterLevel(4))).await;
-    convert().refused(409, "upgrade_needed").await;
 }
 
 fn purge_retained(rig: &Rig, dry_run: bool) -> Call {

@@ -29,11 +29,6 @@ async fn a_host_leads_to_one_tenant_until_that_is_deleted() {
         .await;
     rig.delete("/v1/tenants/acme").expect(204).await;
     rig.put(OF_BETA, &domain()).expect(201).await;
-
-    be_live(&rig, 7, Some(ClusterLevel(4))).await;
-    rig.put(OF_BETA, &domain())
-        .refused(409, "upgrade_needed")
-        .await;
 }
 
 #[tokio::test]

@@ -17,10 +17,7 @@ use crate::rig::{Rig, TestResponse};
 const NODE: u64 = 7;
 
 async fn send(rig: &Rig, body: String) -> TestResponse {
-    let signature = Rig::push_key().sign(body.as_bytes());
-    let call = rig.call(Method::POST, "/internal/v1/reports");
-    let call = call.header("x-tessera-signature", &signature);
-    call.raw("application/json", body).send().await
+    rig.post_as_node("/internal/v1/reports", body).send().await
 }
 
 /// Has the node say this, in that life and under that number.

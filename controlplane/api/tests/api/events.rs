@@ -227,16 +227,8 @@ async fn requests_about_the_log_are_refused_with_their_reason() {
     }
     node.log().refusal = Some(EventResponse::LogOff);
     all_refused(409, "event_log_off").await;
-    node.log().refusal = Some(EventResponse::UpgradeNeeded);
+    node.log().refusal = Some(EventResponse::Unknown);
     all_refused(409, "upgrade_needed").await;
-
-    node.log().refusal = None;
-    be_live(&rig, 2, None).await;
-    let switch_on = rig.patch(
-        "/v1/tenants/acme",
-        &json!({"settings": {"event_log": "on"}}),
-    );
-    switch_on.refused(409, "upgrade_needed").await;
 }
 
 #[tokio::test]

@@ -323,20 +323,26 @@ async fn unsigned_bodies_that_never_arrive_keep_no_caller_and_no_node_out() {
     for _ in 0..256 {
         let mut stream = TcpStream::connect(address).await.unwrap();
         stream.write_all(head.as_bytes()).await.unwrap();
-        // The server sends this when the route begins to read the body.
+        // It is refused before it can hold a permit.
         let mut status = [0; 12];
         stream.read_exact(&mut status).await.unwrap();
-        assert_eq!(&status, b"HTTP/1.1 100");
+        assert_eq!(&status, b"HTTP/1.1 401");
         waiting.push(stream);
     }
     rig.get("/v1/whoami").expect(200).await;
     let path = "/internal/v1/usage";
     let signed_for = |path: &str| Rig::push_key().sign(format!("POST {path}").as_bytes());
-    // The route itself refuses the empty body, because that is not signed.
-    for (signature, status) in [(signed_for(path), 401), (signed_for("/other"), 503)] {
+    for (signature, detail) in [
+        // The route itself refuses the empty body, because that is not signed.
+        (signed_for(path), "the signature of a node is needed"),
+        (
+            signed_for("/other"),
+            "the node's key is not in the push.key of this control plane",
+        ),
+    ] {
         let call = rig.call(Method::POST, path);
         let call = call.header("x-tessera-head-signature", &signature);
-        call.expect(status).await;
+        assert_eq!(call.expect(401).await.field("/detail"), detail);
     }
     let backup = rig.call(Method::POST, "/internal/v1/backups");
     assert_ne!(backup.send().await.status, 503);

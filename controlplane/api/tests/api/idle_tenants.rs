@@ -7,7 +7,6 @@ use sqlx::Executor as _;
 use tessera_store::Tx;
 use tessera_tenancy::{Frame, Meters, Revision};
 
-use crate::check_ins::be_raised_to;
 use crate::postgres::wait_until;
 use crate::pruning::{committed, store};
 use crate::push::Node;
@@ -103,37 +102,6 @@ async fn a_change_reaches_a_node_while_four_others_take_snapshots() {
 }
 
 #[tokio::test]
-async fn tenant_1_000_001_needs_level_5() {
-    let rig = Rig::start().await;
-    let corp = rig.organization("corp").await;
-    be_raised_to(&rig, 4).await;
-    rig.tenant("acme").await;
-    rig.execute("insert into platform_totals (name, amount) values ('tenants', 999998)")
-        .await;
-    let create = |slug: &str, key: &str| {
-        let body = json!({"plan": "free", "organization": "corp"});
-        rig.call(Method::PUT, &format!("/v1/tenants/{slug}"))
-            .by(key)
-            .json(&body)
-    };
-    let (one, other) = tokio::join!(
-        create("one", &corp.key).send(),
-        create("other", &rig.admin).send()
-    );
-    let mut statuses = [one.status, other.status];
-    statuses.sort_unstable();
-    assert_eq!(statuses, [201, 409]);
-    create("third", &corp.key)
-        .refused(409, "upgrade_needed")
-        .await;
-    create("acme", &rig.admin).expect(200).await;
-    rig.delete("/v1/tenants/acme").expect(204).await;
-    create("third", &corp.key).expect(201).await;
-    be_raised_to(&rig, 5).await;
-    create("fourth", &corp.key).expect(201).await;
-}
-
-#[tokio::test]
 async fn totals_follow_every_change_and_end_as_one_row_each() {
     let rig = Rig::start().await;
     rig.execute(
@@ -152,7 +120,11 @@ async fn totals_follow_every_change_and_end_as_one_row_each() {
         count(&mut rig.database.owner().await, "platform_totals").await,
         2
     );
-    assert_eq!(committed(&store, Tx::tenant_count).await, 3);
+    let tenants =
+        sqlx::query_scalar("select amount::bigint from platform_totals where name = 'tenants'");
+    let mut owner = rig.database.owner().await;
+    let tenants: i64 = tenants.fetch_one(&mut owner).await.unwrap();
+    assert_eq!(tenants, 3);
     let page = rig.get("/v1/platform/metrics").expect(200).await.text;
     assert!(page.contains("\ntessera_inbox_sessions 13\n"), "{page}");
 }

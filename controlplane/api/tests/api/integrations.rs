@@ -134,10 +134,6 @@ async fn what_was_read_can_be_written_back_and_changes_nothing() {
     rig.post(&format!("{ALL}/kafka/rotate"), &json!({}))
         .refused(409, "integration_conflict")
         .await;
-    be_live(&rig, 1, Some(ClusterLevel(4))).await;
-    rig.put(MAIN, &body("http", json!({})))
-        .refused(409, "upgrade_needed")
-        .await;
 }
 
 #[tokio::test]

@@ -57,20 +57,3 @@ async fn an_issuer_of_an_older_version_stays_as_it_is_and_has_a_warning() {
     let issuer = rig.put(PATH, &decided).expect(200).await;
     assert_eq!(issuer.json()["warnings"], Value::Null);
 }
-
-#[tokio::test]
-async fn while_a_node_is_old_an_issuer_needs_an_audience() {
-    let rig = Rig::start().await;
-    rig.tenant("acme").await;
-    let mut node = Node::open(&rig, 7, None, 0).await;
-    node.snapshot().await;
-    report_with(&rig, &node, 1, json!({})).await;
-    for given in [json!({}), json!({"any_audience": true})] {
-        rig.put(PATH, &body(&given))
-            .refused(409, "upgrade_needed")
-            .await;
-    }
-    rig.put(PATH, &body(&json!({"audience": "mqtt"})))
-        .expect(201)
-        .await;
-}

@@ -352,40 +352,28 @@ async fn a_thousand_credentials_are_imported_at_once() {
 }
 
 #[tokio::test]
-async fn a_hash_with_any_salt_position_is_accepted_once_all_nodes_verify_it() {
+async fn a_hash_with_any_salt_position_is_accepted() {
     let rig = Rig::start().await;
     rig.tenant("acme").await;
-    let mut node = Node::open(&rig, 7, None, 0).await;
-    node.snapshot().await;
     rig.post(PATH, &json!({"username": "a"})).expect(201).await;
     let hash = "$salted-md5$p=any$cGVwcGVyMTI$QY2f1rcHounNziyVE2XWIg";
     let new = |name: &str| json!({"username": name, "password_hash": hash});
     let (one, import) = (format!("{PATH}/a"), format!("{PATH}/import"));
-    for (number, level, statuses) in [(1, 3, [409; 3]), (2, 4, [201, 200, 200])] {
-        report_with(&rig, &node, number, json!({"level_max": level})).await;
-        let calls = [
-            rig.post(PATH, &new("b")),
-            rig.patch(&one, &json!({"password_hash": hash})),
-            rig.post(&import, &json!({"credentials": [new("c")]})),
-        ];
-        for (call, status) in calls.into_iter().zip(statuses) {
-            call.expect(status).await;
-        }
-    }
+    rig.post(PATH, &new("b")).expect(201).await;
+    let patch = rig.patch(&one, &json!({"password_hash": hash}));
+    patch.expect(200).await;
+    let importing = rig.post(&import, &json!({"credentials": [new("c")]}));
+    importing.expect(200).await;
 }
 
 #[tokio::test]
-async fn user_names_that_others_chose_are_accepted_once_all_nodes_read_them() {
+async fn user_names_that_others_chose_are_accepted() {
     let rig = Rig::start().await;
     rig.tenant("acme").await;
     let mut node = Node::open(&rig, 7, None, 0).await;
     node.snapshot().await;
-    report_with(&rig, &node, 1, json!({})).await;
     let import_path = format!("{PATH}/import");
     let import = json!({"credentials": [{"username": "living room", "password_hash": BCRYPT}]});
-    rig.post(&import_path, &import)
-        .refused(409, "upgrade_needed")
-        .await;
     let long = "\u{1f600}".repeat(256);
     let names = [
         "auth0|5f7c",
@@ -394,17 +382,6 @@ async fn user_names_that_others_chose_are_accepted_once_all_nodes_read_them() {
         "küche",
         &long,
     ];
-    for name in names {
-        rig.post(PATH, &json!({"username": name}))
-            .refused(409, "upgrade_needed")
-            .await;
-    }
-    rig.post(PATH, &json!({"username": "plain"}))
-        .expect(201)
-        .await;
-    assert_eq!(told(node.change().await.body).username.as_str(), "plain");
-
-    report_with(&rig, &node, 2, json!({"level_max": 4})).await;
     for name in names {
         let created = rig.post(PATH, &json!({"username": name})).expect(201).await;
         let record = told(node.change().await.body);

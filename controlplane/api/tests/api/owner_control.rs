@@ -224,7 +224,7 @@ async fn a_tenant_that_uses_up_its_rate_and_its_budget_can_still_be_suspended() 
 }
 
 #[tokio::test]
-async fn wrong_caps_are_refused_by_name_and_all_caps_during_an_upgrade() {
+async fn wrong_caps_are_refused_by_name() {
     let (rig, ..) = start().await;
     for (name, cap, code) in [
         ("conections", json!(1), "unknown_quota"),
@@ -243,9 +243,6 @@ async fn wrong_caps_are_refused_by_name_and_all_caps_during_an_upgrade() {
             assert_eq!(refused.field("/errors/0/code"), code);
         }
     }
-    be_live(&rig, 1, Some(ClusterLevel(5))).await;
-    let capping = rig.put(CAPS, &json!({"caps": {"connections": 1}}));
-    capping.refused(409, "upgrade_needed").await;
 }
 
 #[tokio::test]

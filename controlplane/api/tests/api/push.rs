@@ -7,14 +7,15 @@ use reqwest::Method;
 use serde_json::{Value, json};
 use tessera_api::time_limits::WAIT_LIMIT;
 use tessera_tenancy::{
-    Change, ChangeBody, Frame, HistoryPoint, LimitCode, PushEnvelope, Revision, SecretKind,
-    ServerKey, TenantStatus, TimelineId,
+    Change, ChangeBody, ClusterLevel, Frame, HistoryPoint, LimitCode, PushEnvelope, Revision,
+    SecretKind, ServerKey, TenantStatus, TimelineId,
 };
 
 use crate::rig::{Rig, TestResponse};
 
 const NONCE: &str = "00112233445566778899aabbccddeeff";
 const SIGNATURE: &str = "x-tessera-signature";
+const HEAD_SIGNATURE: &str = "x-tessera-head-signature";
 
 /// A node's side of a stream.
 pub(crate) struct Node {
@@ -27,21 +28,21 @@ pub(crate) struct Node {
 }
 
 impl Node {
-    /// As a node opens it that has nothing yet (`None`, 0), or that does not know the ids of changes.
+    /// As a node opens it that has nothing yet (`None`, 0), or that does not know the id of its last change.
     pub(crate) async fn open(
         rig: &Rig,
         node: u64,
         timeline: Option<TimelineId>,
         after: u64,
     ) -> Self {
-        Self::opened(request(rig, node, timeline, after, None), timeline).await
+        Self::opened(request(rig, node, timeline, after, ""), timeline).await
     }
 
     /// The same node again, where it was.
     pub(crate) async fn open_again(self, rig: &Rig, node: u64) -> Self {
         let Self { timeline, told, .. } = self;
         let change = told.change.map(|id| id.to_string()).unwrap_or_default();
-        let request = request(rig, node, timeline, told.revision.0, Some(change));
+        let request = request(rig, node, timeline, told.revision.0, &change);
         Self::opened(request, timeline).await
     }
 
@@ -154,32 +155,25 @@ fn request(
     node: u64,
     timeline: Option<TimelineId>,
     after: u64,
-    change: Option<String>,
+    change: &str,
 ) -> reqwest::RequestBuilder {
     let timeline = timeline
         .map(|timeline| timeline.to_string())
         .unwrap_or_default();
-    let change = change.map(|id| format!("&change={id}")).unwrap_or_default();
     let target = format!(
-        "/internal/v1/push?node={node}&incarnation=1&nonce={NONCE}&timeline={timeline}&after={after}{change}"
+        "/internal/v1/push?node={node}&incarnation=1&nonce={NONCE}&timeline={timeline}&after={after}&change={change}"
     );
     let signature = Rig::push_key().sign(format!("GET {target}").as_bytes());
     rig.client
         .get(format!("{}{target}", rig.url))
+        .header(HEAD_SIGNATURE, &signature)
         .header(SIGNATURE, signature)
-}
-
-/// As a node reports that does not know the ids of changes.
-async fn report(rig: &Rig, node: u64, timeline: TimelineId, revision: Revision) -> TestResponse {
-    let body = json!({"node": node, "incarnation": 1, "timeline": timeline.to_string(),
-        "revision": revision.0});
-    send_report(rig, &body).await
 }
 
 /// The report of a node; what `more` says stands in for its own members.
 pub(crate) async fn report_with(rig: &Rig, node: &Node, number: u64, more: Value) -> TestResponse {
     let mut body = json!({"node": 7, "incarnation": 1, "number": number, "timeline": node.timeline,
-        "revision": node.told.revision, "change": node.told.change});
+        "revision": node.told.revision, "change": node.told.change, "level_max": ClusterLevel::LATEST});
     body.as_object_mut()
         .unwrap()
         .extend(more.as_object().unwrap().clone());
@@ -187,12 +181,8 @@ pub(crate) async fn report_with(rig: &Rig, node: &Node, number: u64, more: Value
 }
 
 async fn send_report(rig: &Rig, body: &Value) -> TestResponse {
-    let body = body.to_string();
-    let signature = Rig::push_key().sign(body.as_bytes());
-    let call = rig
-        .call(Method::POST, "/internal/v1/push/applied")
-        .header(SIGNATURE, &signature);
-    call.raw("application/json", body).send().await
+    let call = rig.post_as_node("/internal/v1/push/applied", body.to_string());
+    call.send().await
 }
 
 #[tokio::test]
@@ -305,15 +295,15 @@ async fn a_node_goes_on_where_it_was() {
         Frame::Heartbeat { head: Revision(2) }
     ));
 
-    let ahead = request(&rig, 7, Some(timeline), 3, None).send();
+    let mut ahead = Node::open(&rig, 10, Some(timeline), 3).await;
     assert_eq!(
-        ahead.await.unwrap().status().as_u16(),
-        409,
-        "a node of before does not take a snapshot of another history"
+        ahead.snapshot().await.1.len(),
+        2,
+        "the database was restored"
     );
-    let mut of_before = Node::open(&rig, 9, Some(timeline), 2).await;
+    let mut without_id = Node::open(&rig, 9, Some(timeline), 2).await;
     assert_eq!(
-        of_before.snapshot().await.1.len(),
+        without_id.snapshot().await.1.len(),
         2,
         "it cannot show that it has the same history: all of it"
     );
@@ -383,12 +373,11 @@ async fn waiting_ends_when_the_live_nodes_have_applied() {
     );
 
     let mut node = Node::open(&rig, 7, None, 0).await;
-    let (revision, _) = node.snapshot().await;
-    let timeline = node.timeline.unwrap();
-    assert_eq!(report(&rig, 7, timeline, revision).await.status, 204);
+    node.snapshot().await;
+    assert_eq!(report_with(&rig, &node, 1, json!({})).await.status, 204);
     let applying = async {
-        let change = node.change().await;
-        assert_eq!(report(&rig, 7, timeline, change.revision).await.status, 204);
+        node.change().await;
+        assert_eq!(report_with(&rig, &node, 2, json!({})).await.status, 204);
     };
     let waiting = rig.post(
         &format!("/v1/tenants/{}/suspend?wait=applied", tenant.id),
@@ -434,8 +423,8 @@ async fn what_nodes_reported_outlives_the_control_plane() {
     let mut rig = Rig::start().await;
     rig.tenant("acme").await;
     let mut node = Node::open(&rig, u64::MAX, None, 0).await;
-    let (revision, _) = node.snapshot().await;
-    report(&rig, u64::MAX, node.timeline.unwrap(), revision).await;
+    node.snapshot().await;
+    report_with(&rig, &node, 1, json!({"node": u64::MAX})).await;
     let mut owner = rig.database.owner().await;
     let deadline = Instant::now() + Duration::from_secs(60);
     loop {
@@ -459,7 +448,8 @@ async fn what_nodes_reported_outlives_the_control_plane() {
 #[tokio::test]
 async fn unsigned_and_malformed_requests_of_nodes_are_refused() {
     let rig = Rig::start().await;
-    let good = format!("/internal/v1/push?node=7&incarnation=1&nonce={NONCE}&timeline=&after=0");
+    let good =
+        format!("/internal/v1/push?node=7&incarnation=1&nonce={NONCE}&timeline=&after=0&change=");
     rig.call(Method::GET, &good)
         .refused(401, "unauthenticated")
         .await;
@@ -467,19 +457,25 @@ async fn unsigned_and_malformed_requests_of_nodes_are_refused() {
     let signature = Rig::push_key().sign(format!("GET {good}").as_bytes());
     let other = good.replace("node=7", "node=8");
     rig.call(Method::GET, &other)
+        .header(HEAD_SIGNATURE, &signature)
         .header(SIGNATURE, &signature)
         .refused(401, "unauthenticated")
         .await;
+    let too_old = rig.call(Method::GET, &good).header(SIGNATURE, &signature);
+    let too_old = too_old.refused(401, "unauthenticated").await;
+    assert!(too_old.field("/detail").contains("too old"));
     for bad in [
         good.replace("after=0", "after=-1"),
         good.replace(NONCE, "short"),
         good.replace("timeline=", "timeline=xyz"),
         good.replace("&after=0", ""),
         format!("{good}&more=1"),
-        format!("{good}&change=xyz"),
+        format!("{good}xyz"),
+        good.replace("&change=", ""),
     ] {
         let signature = Rig::push_key().sign(format!("GET {bad}").as_bytes());
         let call = rig.call(Method::GET, &bad).header(SIGNATURE, &signature);
+        let call = call.header(HEAD_SIGNATURE, &signature);
         call.refused(400, "invalid_parameter").await;
     }
     let path = "/internal/v1/push/applied";
@@ -487,10 +483,7 @@ async fn unsigned_and_malformed_requests_of_nodes_are_refused() {
         .raw("application/json", "{}")
         .refused(401, "unauthenticated")
         .await;
-    let signature = Rig::push_key().sign(b"{}");
-    let empty = rig.call(Method::POST, path).header(SIGNATURE, &signature);
-    empty
-        .raw("application/json", "{}")
+    rig.post_as_node(path, "{}".to_owned())
         .refused(422, "validation_failed")
         .await;
 }

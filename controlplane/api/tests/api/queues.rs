@@ -96,7 +96,6 @@ fn respond(request: &StoredRequest, own: ObjectId, foreign: ObjectId) -> StoredR
     };
     match queue {
         QueueName::Session { client_id } if client_id == "none" => StoredResponse::NoSession,
-        QueueName::Session { client_id } if client_id == "low" => StoredResponse::UpgradeNeeded,
         QueueName::Session { client_id } if client_id == "old" => StoredResponse::Unknown,
         _ => StoredResponse::QueueEntries {
             entries: vec![entry_in(queue)],
@@ -201,15 +200,9 @@ async fn a_part_of_a_queued_message_is_never_that_of_another_message_or_offset()
         ("none&sequence=8", 404, "not_found"),
         ("..", 400, "invalid_parameter"),
         ("..&sequence=8&offset=-1", 400, "invalid_parameter"),
-        ("low&sequence=8", 409, "upgrade_needed"),
         ("old&sequence=8", 409, "upgrade_needed"),
     ] {
         let call = rig.get(&format!("{T}/{path}{rest}"));
         call.refused(status, code).await;
-    }
-    be_live(rig, 2, Some(ClusterLevel(5))).await;
-    for path in ["queues", "clients/c/queue/message?sequence=8"] {
-        let call = rig.get(&format!("{T}/{path}"));
-        call.refused(409, "upgrade_needed").await;
     }
 }

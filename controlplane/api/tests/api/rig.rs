@@ -148,6 +148,18 @@ impl Rig {
         Call(self.client.request(method, format!("{}{path}", self.url)))
     }
 
+    /// A request whose head and body a node has signed.
+    pub(crate) fn post_as_node(&self, path: &str, body: String) -> Call {
+        let key = Self::push_key();
+        self.call(Method::POST, path)
+            .header(
+                FrameKey::HEAD_SIGNATURE_HEADER,
+                &key.sign_head("POST", path),
+            )
+            .header(FrameKey::SIGNATURE_HEADER, &key.sign(body.as_bytes()))
+            .raw("application/json", body)
+    }
+
     pub(crate) fn get(&self, path: &str) -> Call {
         self.call(Method::GET, path).by(&self.admin)
     }

@@ -74,9 +74,6 @@ pub(crate) fn respond(request: &StoredRequest) -> NodeResponse {
             messages: vec![(*from, excerpt("t"))],
             next: (*from == 0).then_some(8),
         },
-        StoredRequest::DropQueued {
-            through: Some(3), ..
-        } => StoredResponse::UpgradeNeeded,
         StoredRequest::DropQueued { .. } => StoredResponse::Dropped {
             dropped: 1,
             remaining: 2,
@@ -281,10 +278,6 @@ async fn retained_messages_are_set_and_deleted_by_publishes_and_purged_in_steps(
             .await;
         assert_eq!(refused.field("/errors/0/pointer"), "/filter");
     }
-
-    be_live(rig, 2, None).await;
-    let dropping = rig.delete(&format!("{T}/clients/c/queue"));
-    dropping.refused(409, "upgrade_needed").await;
 }
 
 #[tokio::test]
@@ -311,9 +304,6 @@ async fn a_queue_is_listed_and_dropped_whatever_its_client_is_called() {
         setup.asked()["request"],
         json!({"kind": "drop_queued", "client_id": "..", "through": 8})
     );
-    rig.delete(&format!("{path}&through=3"))
-        .refused(409, "upgrade_needed")
-        .await;
     rig.delete(&format!("{path}&through=18446744073709551616"))
         .refused(400, "invalid_parameter")
         .await;

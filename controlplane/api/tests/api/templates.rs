@@ -302,10 +302,6 @@ async fn a_template_with_a_wrong_entry_is_refused_whole_and_the_entry_is_named()
         saas.get(TEMPLATE).await.header("etag"),
         before.header("etag")
     );
-    be_live(&saas.rig, 1, Some(ClusterLevel(5))).await;
-    saas.put(TEMPLATE, &full())
-        .refused(409, "upgrade_needed")
-        .await;
 }
 
 #[tokio::test]

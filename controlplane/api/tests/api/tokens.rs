@@ -124,11 +124,6 @@ async fn a_call_waits_until_the_nodes_have_the_issuer_that_another_call_has_crea
         (token.status, &token.json()["applied"]),
         (200, &json!({"nodes": 1, "of": 1}))
     );
-
-    let wide_name = json!({"username": "living room", "statements": []});
-    rig.post(TOKENS, &wide_name)
-        .refused(409, "upgrade_needed")
-        .await;
 }
 
 #[tokio::test]

@@ -47,10 +47,7 @@ fn first_report(unix_seconds: u64, tenants: &[(TenantId, Meters)]) -> MeterRepor
 
 async fn send(rig: &Rig, report: &MeterReport) -> TestResponse {
     let body = serde_json::to_string(report).unwrap();
-    let signature = Rig::push_key().sign(body.as_bytes());
-    let call = rig.call(Method::POST, "/internal/v1/usage");
-    let call = call.header("x-tessera-signature", &signature);
-    call.raw("application/json", body).send().await
+    rig.post_as_node("/internal/v1/usage", body).send().await
 }
 
 fn seconds(time: OffsetDateTime) -> u64 {

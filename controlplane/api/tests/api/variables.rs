@@ -6,7 +6,6 @@ use serde_json::{Value, json};
 use sqlx::Executor as _;
 use tessera_tenancy::ChangeBody;
 
-use crate::check_ins::be_raised_to;
 use crate::push::Node;
 use crate::rig::Rig;
 
@@ -43,44 +42,31 @@ async fn labels_in_snapshot(rig: &Rig) -> Value {
     labels_in(changes.pop().unwrap().body)
 }
 
-async fn start_at_level(level: u16) -> Rig {
+async fn start() -> Rig {
     let rig = Rig::start().await;
     rig.tenant("acme").await;
-    be_raised_to(&rig, level).await;
     rig
 }
 
 #[tokio::test]
-async fn nodes_get_no_variable_and_no_label_below_level_6_and_then_the_existing_labels() {
-    let rig = start_at_level(5).await;
+async fn the_labels_of_an_older_database_are_pushed_before_a_shared_policy_may_use_them() {
+    let mut rig = start().await;
     rig.tenant("beta").await;
     let labels = json!({"site": "berlin", "note": "a/b"});
     let gateway = json!({"username": "gateway", "labels": labels});
     rig.post(CREDENTIALS, &gateway).expect(201).await;
     let policy = allowing("sites/{label.site}/#");
-    let imported =
-        json!({"credentials": [{"username": "other", "password_hash": HASH, "policy": policy}]});
-    let webhook = json!({"url": "https://example.com/login", "policy": policy});
-    for call in [
-        rig.put(SHARED, &policy),
-        rig.post(CREDENTIALS, &json!({"username": "other", "policy": policy})),
-        rig.post(&format!("{CREDENTIALS}/import"), &imported),
-        rig.patch(GATEWAY, &json!({"policy": policy})),
-        rig.put(ISSUER, &issuer(json!(["site"]), Value::Null)),
-        rig.put(ISSUER, &issuer(json!([]), allowing("{claim.site}"))),
-        rig.put(&format!("{T}/login-webhooks/main"), &webhook),
-    ] {
-        call.refused(409, "upgrade_needed").await;
-    }
-    let mut node = Node::open(&rig, 7, None, 0).await;
-    let (_, mut changes) = node.snapshot().await;
-    assert_eq!(labels_in(changes.pop().unwrap().body), json!({}));
 
     // The job cannot push the labels while their tenant is locked, so a shared policy has to wait.
     let mut owner = rig.database.owner().await;
-    let lock = "begin; select from tenants where slug = 'acme' for update";
+    let lock = "begin; select from tenants where slug = 'acme' for no key update";
     owner.execute(lock).await.unwrap();
-    be_raised_to(&rig, 6).await;
+    rig.execute("update credentials set pushed_labels = false")
+        .await;
+    rig.restart().await;
+    let mut node = Node::open(&rig, 7, None, 0).await;
+    let (_, mut changes) = node.snapshot().await;
+    assert_eq!(labels_in(changes.pop().unwrap().body), json!({}));
     let refused = rig
         .put("/v1/tenants/beta/policies/site", &policy)
         .refused(409, "upgrade_needed")
@@ -105,7 +91,7 @@ async fn nodes_get_no_variable_and_no_label_below_level_6_and_then_the_existing_
 
 #[tokio::test]
 async fn nodes_follow_labels_and_keep_those_that_the_policy_of_a_deleted_credential_uses() {
-    let rig = start_at_level(6).await;
+    let rig = start().await;
     rig.put(SHARED, &allowing("sites/{label.site}/#"))
         .expect(201)
         .await;
@@ -140,7 +126,7 @@ async fn nodes_follow_labels_and_keep_those_that_the_policy_of_a_deleted_credent
 
 #[tokio::test]
 async fn the_test_of_a_policy_shows_the_values() {
-    let rig = start_at_level(6).await;
+    let rig = start().await;
     let policy = allowing("sites/{label.site}/#");
     let gateway = json!({"username": "gateway", "labels": {"site": "berlin"}, "policy": policy});
     rig.post(CREDENTIALS, &gateway).expect(201).await;
@@ -186,7 +172,7 @@ async fn the_test_of_a_policy_shows_the_values() {
 
 #[tokio::test]
 async fn an_issuer_lists_the_claims_that_its_policy_uses() {
-    let rig = start_at_level(6).await;
+    let rig = start().await;
     let policy = allowing("sites/{claim.site}/#");
     let listed = rig
         .put(ISSUER, &issuer(json!(["site"]), policy.clone()))

@@ -31,16 +31,6 @@ async fn rotate(rig: &Rig, path: &str, query: &str) -> TestResponse {
         .await
 }
 
-async fn report_level(rig: &Rig, number: u64, level_max: u16) {
-    let report = json!({"node": 7, "incarnation": 1, "number": number, "timeline": null, "revision": 0, "level_max": level_max}).to_string();
-    let signature = Rig::push_key().sign(report.as_bytes());
-    let call = rig.call(Method::POST, "/internal/v1/push/applied");
-    call.header("x-tessera-signature", &signature)
-        .raw("application/json", report)
-        .expect(204)
-        .await;
-}
-
 #[tokio::test]
 async fn after_a_rotation_nodes_sign_with_both_secrets_for_the_time_that_was_asked() {
     let rig = Rig::start().await;
@@ -87,28 +77,6 @@ async fn after_a_rotation_nodes_sign_with_both_secrets_for_the_time_that_was_ask
             WebhookSecret::new(leaked.field("/secret"))
         );
     }
-}
-
-#[tokio::test]
-async fn an_older_node_is_never_pushed_two_secrets() {
-    let rig = Rig::start().await;
-    rig.tenant("acme").await;
-    rig.put(EVENTS, &webhook()).expect(201).await;
-    let mut node = Node::open(&rig, 7, None, 0).await;
-    node.snapshot().await;
-    report_level(&rig, 1, 3).await;
-    let refused = rotate(&rig, EVENTS, "?overlap_seconds=60").await;
-    assert_eq!(refused.field("/code"), "upgrade_needed");
-    let rotated = rotate(&rig, EVENTS, "").await;
-    assert_eq!(
-        pushed_secret(&mut node).await,
-        WebhookSecret::new(rotated.field("/secret"))
-    );
-    report_level(&rig, 2, 4).await;
-    assert_eq!(
-        rotate(&rig, EVENTS, "?overlap_seconds=60").await.status,
-        200
-    );
 }
 
 #[tokio::test]
@@ -210,26 +178,4 @@ async fn a_wrong_header_is_refused_without_repeating_its_value() {
     }
     let longest = with_headers(json!({"a": "x".repeat(8_191)}));
     rig.put(EVENTS, &longest).expect(201).await;
-}
-
-#[tokio::test]
-async fn a_node_of_level_4_is_pushed_neither_headers_nor_a_format() {
-    let rig = Rig::start().await;
-    rig.tenant("acme").await;
-    let mut node = Node::open(&rig, 7, None, 0).await;
-    node.snapshot().await;
-    let with_format =
-        |format| json!({"url": "https://example.com/", "headers": {}, "format": format});
-    let new = [with_headers(json!({"a": TOKEN})), with_format("single")];
-    report_level(&rig, 1, 4).await;
-    for body in &new {
-        rig.put(EVENTS, body).refused(409, "upgrade_needed").await;
-    }
-    rig.put(EVENTS, &with_format("batch")).expect(201).await;
-    let pushed = pushed_json(&mut node).await;
-    assert_eq!((pushed.get("headers"), pushed.get("format")), (None, None));
-    report_level(&rig, 2, 5).await;
-    for body in &new {
-        rig.put(EVENTS, body).expect(200).await;
-    }
 }

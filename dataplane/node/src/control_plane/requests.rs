@@ -33,7 +33,7 @@ const POLL_TIMEOUT: Duration = Duration::from_secs(30);
 const RESPONSE_TIMEOUT: Duration = Duration::from_secs(2);
 /// How often a response is sent at most.
 const RESPONSE_ATTEMPTS: usize = 3;
-/// Longest pause after a poll that failed. A control plane of an earlier version refuses every poll.
+/// Longest pause after a poll that failed.
 const RETRY_MAX: Duration = Duration::from_secs(5);
 
 /// Why a poll failed.
@@ -43,6 +43,8 @@ enum PollError {
     Http(#[from] reqwest::Error),
     #[error("control plane answered {0}")]
     Status(StatusCode),
+    #[error("control plane has not answered within {SILENCE_MAX:?}")]
+    Silent,
     #[error("the requests are not signed, or belong to another poll")]
     NotOurs,
     #[error("the requests cannot be read: {0}")]
@@ -112,11 +114,8 @@ impl<H: RequestHandler> RequestPoller<H> {
         let sent = self
             .control_plane
             .post_signed("/internal/v1/questions", &poll, POLL_TIMEOUT);
-        // Control planes up to 0.3.0 are silent for 20 s, so this is no failure, and no pause follows.
-        let Ok(response) = tokio::time::timeout(SILENCE_MAX, sent).await else {
-            return Ok(Vec::new());
-        };
-        let mut response = response?;
+        let response = tokio::time::timeout(SILENCE_MAX, sent).await;
+        let mut response = response.map_err(|_elapsed| PollError::Silent)??;
         if response.status() != StatusCode::OK {
             return Err(PollError::Status(response.status()));
         }
@@ -193,7 +192,7 @@ mod tests {
             handler: CountingHandler(Arc::default()),
         };
         let began = tokio::time::Instant::now();
-        assert!(poller.poll().await.unwrap().is_empty());
+        assert!(matches!(poller.poll().await, Err(PollError::Silent)));
         assert_eq!(began.elapsed().as_secs(), 4);
     }
 

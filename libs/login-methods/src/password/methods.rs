@@ -110,10 +110,6 @@ impl<'a> StoredHash<'a> {
         }
     }
 
-    pub(super) fn has_any_salt_position(&self) -> bool {
-        matches!(&self.method, Method::Salted { position, .. } if *position == SaltPosition::Any)
-    }
-
     fn is_hash(&self, hash: &[u8]) -> bool {
         self.hash.ct_eq(hash).into()
     }

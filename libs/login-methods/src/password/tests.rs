@@ -60,7 +60,6 @@ fn a_salt_whose_position_is_not_known_is_tried_at_each() {
         );
         assert!(password_matches(&any, PASSWORD), "{text}");
         assert!(!password_matches(&any, b"correct hors"), "{text}");
-        assert!(needs_upgraded_nodes(&any) && !needs_upgraded_nodes(&hash(text)));
     }
 }
 

@@ -217,7 +217,6 @@ mod tests {
             let object: TenantObject = serde_json::from_str(text).unwrap();
             assert_eq!(serde_json::to_string(&object).unwrap(), text);
             assert_eq!(object.object_type().as_str(), "ban");
-            assert!(object.needs_upgraded_nodes());
         }
     }
 

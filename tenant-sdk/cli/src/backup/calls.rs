@@ -98,10 +98,7 @@ impl Calls {
         only: Option<NodeId>,
     ) -> Option<(NodeId, Vec<Checksum>)> {
         let found: BackupNodes = self.call(BackupCall::Nodes(*tenants.first()?)).await.ok()?;
-        let mut able = found
-            .nodes
-            .iter()
-            .filter(|(_, node)| node.has_tenant && node.knows_small);
+        let mut able = found.nodes.iter().filter(|(_, node)| node.has_tenant);
         let (node, _) = able.find(|(id, _)| only.is_none_or(|only| only == *id))?;
         Some((*node, found.server_keys))
     }

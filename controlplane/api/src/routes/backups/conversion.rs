@@ -3,7 +3,7 @@
 use tessera_api_types::ErrorCode;
 use tessera_domain::backup_call::Conversion;
 use tessera_store::{ConversionRow, TenantRow, Tx, View};
-use tessera_tenancy::{BackupId, OperationId, StoredForm, TenantId};
+use tessera_tenancy::{BackupId, OperationId, TenantId};
 
 use super::restore::commit;
 use crate::app::App;
@@ -19,7 +19,6 @@ pub(super) async fn begin(
     auditor: &Auditor,
     from: TenantId,
 ) -> Result<Conversion, ApiError> {
-    app.require_stored_form(StoredForm::Conversion, "making an existing tenant spread")?;
     let mut tx = app.store.begin(View::Platform).await?;
     let tenant = lock(&mut tx, from).await?;
     if from.is_spread() {

@@ -6,12 +6,9 @@ use tessera_domain::backup::{BadConfig, CredentialPage, SavedTenant, successor_o
 use tessera_domain::backup_call::{Attempt, Restore, RestoreScope, RestoreTarget};
 use tessera_store::billing::FormerTenant;
 use tessera_store::{
-    OrganizationRef, RestoreRow, RestoreStage, TenantDefaults, TenantNew, TenantRef, TenantRow, Tx,
-    View,
+    OrganizationRef, RestoreRow, RestoreStage, TenantNew, TenantRef, TenantRow, Tx, View,
 };
-use tessera_tenancy::{
-    AttemptId, BackupId, NodeId, StoredForm, TenantId, TenantObject, TenantStatus,
-};
+use tessera_tenancy::{AttemptId, BackupId, NodeId, TenantId, TenantStatus};
 
 use crate::app::App;
 use crate::error::ApiError;
@@ -19,7 +16,6 @@ use crate::integrations::recovery;
 use crate::random::random_bytes;
 use crate::request::audit::{Audit, Auditor};
 use crate::restoring::{refuse_while_converting, refuse_while_restoring, set_status};
-use crate::routes::credentials::check_nodes_read;
 use crate::templates::recovery::{finish_restore, set_saved_tenant};
 use crate::time_limits::WAIT_LIMIT;
 
@@ -69,9 +65,6 @@ pub(super) async fn begin(
     wanted: &Restore,
     node: NodeId,
 ) -> Result<Attempt, ApiError> {
-    if wanted.scope == RestoreScope::Tenant {
-        check_nodes_read_objects(app, &wanted.tenant)?;
-    }
     let mut tx = app.store.begin(View::Platform).await?;
     let missing = || ApiError::no_such("tenant", wanted.tenant.slug.as_str());
     let id = target_of(&mut tx, wanted).await?.ok_or_else(missing)?;
@@ -79,7 +72,7 @@ pub(super) async fn begin(
         Some(tenant) => (tenant.status, tenant),
         None => (
             wanted.tenant.status,
-            create(app, &mut tx, id, &wanted.tenant).await?,
+            create(&mut tx, id, &wanted.tenant).await?,
         ),
     };
     let attempt = suspend(
@@ -133,7 +126,6 @@ pub(super) async fn set_tenant(
     saved: &SavedTenant,
 ) -> Result<(), ApiError> {
     saved.check()?;
-    check_nodes_read_objects(app, saved)?;
     let (mut tx, tenant, row) = open(app, attempt).await?;
     if row.stage == RestoreStage::Clearing {
         let stage = RestoreStage::Loading;
@@ -155,10 +147,6 @@ pub(super) async fn add_credentials(
         let key_ids: Vec<_> = secrets.map(|secret| secret.key_id).collect();
         app.store.purge_secrets(&key_ids).await?;
     }
-    for username in page.usernames() {
-        check_nodes_read(app, username)?;
-    }
-    app.check_variables_of_page(page)?;
     let (mut tx, tenant, row) = open(app, attempt).await?;
     if row.stage != RestoreStage::Loading {
         return Err(replaced());
@@ -228,40 +216,6 @@ pub(super) async fn end(app: &App, backup: BackupId, scope: RestoreScope) -> Res
     Ok(tx.commit().await?)
 }
 
-/// A backup may come from an installation whose nodes are newer than those here.
-fn check_nodes_read_objects(app: &App, saved: &SavedTenant) -> Result<(), ApiError> {
-    if saved.objects.len() > TenantObject::COUNT_MAX_BELOW_LEVEL_5 {
-        app.require_stored_form(
-            StoredForm::ReservedObjects,
-            "a backup with so many policies, issuers, webhooks and bans",
-        )?;
-    }
-    if saved
-        .objects
-        .values()
-        .any(TenantObject::needs_upgraded_nodes)
-    {
-        app.require_stored_form(
-            StoredForm::Logins,
-            "a token issuer, webhook or ban of this backup",
-        )?;
-    }
-    if saved
-        .objects
-        .values()
-        .any(TenantObject::has_webhook_options)
-    {
-        app.require_stored_form(StoredForm::WebhookOptions, "a webhook of this backup")?;
-    }
-    for object in saved.objects.values() {
-        app.check_variables_of_object(object)?;
-    }
-    if saved.objects.values().any(TenantObject::is_custom_domain) {
-        app.require_stored_form(StoredForm::CustomDomains, "a custom domain of this backup")?;
-    }
-    Ok(())
-}
-
 /// The id of the tenant that the backup is for. `None`: there is none, and this restore creates none.
 async fn target_of(tx: &mut Tx, wanted: &Restore) -> Result<Option<TenantId>, ApiError> {
     let SavedTenant { slug, plan, .. } = &wanted.tenant;
@@ -308,12 +262,7 @@ async fn follow_deletions(
 }
 
 /// The backup decides the plan only of a tenant that this database has never billed.
-async fn create(
-    app: &App,
-    tx: &mut Tx,
-    id: TenantId,
-    saved: &SavedTenant,
-) -> Result<TenantRow, ApiError> {
+async fn create(tx: &mut Tx, id: TenantId, saved: &SavedTenant) -> Result<TenantRow, ApiError> {
     if id.is_partition() {
         // It would share its keys with a spread tenant.
         return Err(ApiError::new(
@@ -334,10 +283,9 @@ async fn create(
         organization: organization.map(|row| row.id),
         labels: saved.labels.clone(),
         deletion_protection: saved.deletion_protection,
-        defaults: TenantDefaults::Recovered,
+        is_recovered: true,
     };
     let tenant = tx.create_tenant(&new).await?;
-    app.check_tenant_count(tx).await?;
     match &former {
         Some(former) => tx.resume_billing(&tenant, former).await?,
         None => tx.set_saved_plan_version(id, saved).await?,

@@ -83,7 +83,7 @@ async fn list_dead_letters(
 
 /// Gets a dead letter with its properties, and up to 256 KiB of its payload.
 ///
-/// Get the rest of a longer payload with `offset`. 409 `upgrade_needed`: the cluster's level is below 6.
+/// Get the rest of a longer payload with `offset`. 409 `upgrade_needed`: the cluster's upgrade is not finished.
 #[utoipa::path(get, path = "/v1/tenants/{tenant}/integrations/{integration}/dead-letters/message", tag = "integrations",
     params(("tenant" = String, Path, description = "Its id or slug"),
         ("integration" = String, Path, description = "Its name"), QueuedPartParams),

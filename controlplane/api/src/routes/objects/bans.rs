@@ -2,7 +2,7 @@
 
 use tessera_api_types::{Ban, BanPut, ObjectInfo};
 use tessera_domain::ban::NewBan;
-use tessera_tenancy::{ObjectName, ObjectType, StoredForm, TenantObject};
+use tessera_tenancy::{ObjectName, ObjectType, TenantObject};
 use time::OffsetDateTime;
 use utoipa_axum::router::OpenApiRouter;
 
@@ -47,7 +47,6 @@ impl ObjectResource for Ban {
             _ => None,
         };
         let ban = new.check(name, former, unix_now())?;
-        at.app.require_stored_form(StoredForm::Logins, "a ban")?;
         Ok(TenantObject::Ban(ban))
     }
 

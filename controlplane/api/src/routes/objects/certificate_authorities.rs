@@ -72,7 +72,6 @@ impl ObjectResource for CertificateAuthority {
         };
         let choice = PolicyChoice::read(put.policy, put.policy_name)?;
         let policy = at.policies.find(choice)?;
-        at.app.check_variables_of_policy(&policy)?;
         Ok(TenantObject::CertificateAuthority(
             stored::CertificateAuthority {
                 name,

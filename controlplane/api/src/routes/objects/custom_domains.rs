@@ -3,7 +3,7 @@
 use tessera_api_types::{CustomDomain, CustomDomainPut, Endpoint, ObjectInfo};
 use tessera_domain::custom_domain::check_host_name;
 use tessera_domain::{Scope, Violation};
-use tessera_tenancy::{ObjectName, ObjectType, StoredForm, TenantObject, object};
+use tessera_tenancy::{ObjectName, ObjectType, TenantObject, object};
 use utoipa_axum::router::OpenApiRouter;
 
 use super::{ObjectResource, ShowContext, WriteContext, name_schema, object_operations};
@@ -56,8 +56,6 @@ impl ObjectResource for CustomDomain {
             );
             return Err(Violation::new("/host", "invalid_domain", detail).into());
         }
-        at.app
-            .require_stored_form(StoredForm::CustomDomains, "a custom domain")?;
         Ok(TenantObject::CustomDomain(object::CustomDomain {
             name,
             host,

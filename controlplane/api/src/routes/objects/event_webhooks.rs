@@ -4,7 +4,7 @@ use axum::response::Response;
 use tessera_api_types::{EventWebhook, EventWebhookPut, ObjectInfo, Secret, WebhookFormat};
 use tessera_domain::template::WITHHELD;
 use tessera_domain::{Scope, Violation, object, webhook_headers};
-use tessera_tenancy::{ObjectName, ObjectType, StoredForm, TenantObject, object as stored};
+use tessera_tenancy::{ObjectName, ObjectType, TenantObject, object as stored};
 use utoipa_axum::router::OpenApiRouter;
 
 use super::webhook_secret::{RotateParams, Rotation};
@@ -49,7 +49,7 @@ impl ObjectResource for EventWebhook {
     ) -> Result<TenantObject, ApiError> {
         put.url = at.webhook_url(put.url)?;
         object::check_events("/events", &put.events)?;
-        let webhook = TenantObject::EventWebhook(stored::EventWebhook {
+        Ok(TenantObject::EventWebhook(stored::EventWebhook {
             name,
             headers: given_or_kept_headers(&put, at)?,
             format: if put.format == Some(WebhookFormat::Single) {
@@ -60,14 +60,7 @@ impl ObjectResource for EventWebhook {
             url: put.url,
             secret: webhook_secret::kept_or_new(at.former)?,
             events: put.events,
-        });
-        if webhook.has_webhook_options() {
-            at.app.require_stored_form(
-                StoredForm::WebhookOptions,
-                "a webhook with `headers` or the format `single`",
-            )?;
-        }
-        Ok(webhook)
+        }))
     }
 
     fn shown(info: ObjectInfo, object: TenantObject, how: &ShowContext<'_>) -> Option<Self> {

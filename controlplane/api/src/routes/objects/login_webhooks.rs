@@ -49,7 +49,6 @@ impl ObjectResource for LoginWebhook {
         let cache_seconds = object::check_cache_seconds("/cache_seconds", put.cache_seconds)?;
         let choice = PolicyChoice::read(put.policy, put.policy_name)?;
         let policy = at.policies.find(choice)?;
-        at.app.check_variables_of_policy(&policy)?;
         Ok(TenantObject::LoginWebhook(stored::LoginWebhook {
             name,
             url: put.url,

@@ -1,14 +1,19 @@
 //! `/v1/tenants/{tenant}/policies`
 
+use std::sync::atomic::Ordering;
+
 use axum::response::Response;
 use tessera_api_types::{ErrorCode, ObjectInfo, PolicyPut, PolicyRename, SharedPolicy};
 use tessera_domain::{Violation, policy};
-use tessera_tenancy::{NameError, ObjectName, ObjectType, Statement, TenantObject, object};
+use tessera_tenancy::{
+    NameError, ObjectName, ObjectType, Statement, Statements, TenantObject, VariableSource, object,
+};
 use utoipa_axum::router::OpenApiRouter;
 
 use super::{
     ObjectResource, ShowContext, WriteContext, found, name_schema, object_operations, store,
 };
+use crate::app::App;
 use crate::error::ApiError;
 use crate::input::extract::{At, Body};
 use crate::request::write::{Write, WriteParams};
@@ -43,7 +48,7 @@ impl ObjectResource for SharedPolicy {
     ) -> Result<TenantObject, ApiError> {
         let statements = put.statements.into_iter().map(Statement::from);
         let statements = policy::check_statements("/statements", statements.collect())?;
-        at.app.check_shared_variables(&statements)?;
+        refuse_unpushed_labels(at.app, &statements)?;
         Ok(TenantObject::Policy(object::SharedPolicy {
             name,
             statements,
@@ -107,4 +112,18 @@ async fn rename_policy(
             },
         )
         .await
+}
+
+/// Refuses `{label.NAME}` until the labels of an older database are pushed. A node that lacked the labels of one of its
+/// credentials would deny that device, and drop its stored messages.
+fn refuse_unpushed_labels(app: &App, statements: &Statements) -> Result<(), ApiError> {
+    let mut variables = statements.as_slice().iter().flat_map(Statement::variables);
+    if variables.any(|one| one.source == VariableSource::Label)
+        && app.is_pushing_labels.load(Ordering::Relaxed)
+    {
+        let detail = "`{label.NAME}` in a shared policy is not available until the upgrade has sent all existing labels \
+            to the broker; try again in a minute";
+        return Err(ApiError::new(ErrorCode::UpgradeNeeded, detail));
+    }
+    Ok(())
 }

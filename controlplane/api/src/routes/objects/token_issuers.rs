@@ -7,7 +7,7 @@ use tessera_domain::{Violation, object};
 use tessera_login_methods::token::TokenVerifier;
 use tessera_tenancy::object::TokenKeys;
 use tessera_tenancy::{
-    ObjectName, ObjectType, Policy, StoredForm, TenantObject, VariableSource, object as stored,
+    ObjectName, ObjectType, Policy, TenantObject, VariableSource, object as stored,
 };
 use utoipa_axum::router::OpenApiRouter;
 
@@ -74,15 +74,7 @@ impl ObjectResource for TokenIssuer {
             TokenVerifier::new(&issuer, keys)
                 .map_err(|error| Violation::new("/keys", "invalid_keys", error.to_string()))?;
         }
-        let issuer = TenantObject::TokenIssuer(issuer);
-        if issuer.needs_upgraded_nodes() {
-            at.app.require_stored_form(
-                StoredForm::Logins,
-                "a token issuer with `any_audience`, or with `keys_url` and no `audience`,",
-            )?;
-        }
-        at.app.check_variables_of_object(&issuer)?;
-        Ok(issuer)
+        Ok(TenantObject::TokenIssuer(issuer))
     }
 
     fn shown(info: ObjectInfo, object: TenantObject, how: &ShowContext<'_>) -> Option<Self> {

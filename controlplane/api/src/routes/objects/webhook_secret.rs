@@ -8,8 +8,8 @@ use axum::response::Response;
 use serde::Deserialize;
 use tessera_api_types::ErrorCode;
 use tessera_domain::object::{OVERLAP_SECONDS_DEFAULT, OVERLAP_SECONDS_MAX};
+use tessera_tenancy::TenantObject;
 use tessera_tenancy::object::WebhookSecret;
-use tessera_tenancy::{StoredForm, TenantObject};
 use time::OffsetDateTime;
 
 use super::{ObjectResource, change};
@@ -29,8 +29,7 @@ pub(crate) struct RotateParams {
     /// has not.
     #[param(value_type = Option<String>, inline)]
     wait: Option<Wait>,
-    /// For how long requests are also signed with the former secret; 0 if it has leaked. Unless given: a day, or 0
-    /// while a node is not upgraded.
+    /// For how long requests are also signed with the former secret; 0 if it has leaked. Unless given: a day.
     overlap_seconds: Option<u32>,
 }
 
@@ -89,24 +88,12 @@ pub(super) async fn rotate<T: ObjectResource>(
     name: String,
     body: NoBody,
 ) -> Result<Response, ApiError> {
-    let app = Arc::clone(&write.app);
+    let seconds = overlap_seconds.unwrap_or(OVERLAP_SECONDS_DEFAULT);
     let with_new_secret = move |mut object: TenantObject| {
-        let seconds = overlap(&app, overlap_seconds)?;
         if let Some(secret) = object.webhook_secret_mut() {
             *secret = rotated_secret(Some(secret), seconds)?;
         }
         Ok(object)
     };
     change::<T>(write, tenant, name, body, with_new_secret).await
-}
-
-/// Older nodes cannot read two secrets. A request that does not ask for an overlap is then served without one, because
-/// it must stay possible to replace a secret during an upgrade.
-fn overlap(app: &App, asked: Option<u32>) -> Result<u32, ApiError> {
-    let upgraded = || app.require_stored_form(StoredForm::TwoSecrets, "signing with two secrets");
-    match asked {
-        Some(0) => Ok(0),
-        Some(seconds) => upgraded().map(|()| seconds),
-        None => Ok(upgraded().map_or(0, |()| OVERLAP_SECONDS_DEFAULT)),
-    }
 }

@@ -35,7 +35,7 @@ pub(crate) fn resource() -> Resource {
 /// Lists the queues of a tenant in which messages wait.
 ///
 /// They belong to sessions, to shared subscriptions, and to integrations. A node examines 5,000 sessions for one page, so a
-/// page may be empty and yet have a `next_cursor`. 409 `upgrade_needed`: the cluster's level is below 6.
+/// page may be empty and yet have a `next_cursor`. 409 `upgrade_needed`: the cluster's upgrade is not finished.
 #[utoipa::path(get, path = "/v1/tenants/{tenant}/queues", tag = "clients",
     params(("tenant" = String, Path, description = "Its id or slug"), ListParams),
     responses((status = 200, body = Page<Queue>, description = "A page")))]
@@ -63,7 +63,7 @@ async fn list_queues(
 /// Lists the messages in any queue, the oldest first, each with up to 256 KiB of its payload.
 ///
 /// Listing them changes nothing. A page ends early at 512 KiB, and may be empty and yet have a `next_cursor`. 404 if the queue
-/// has ended. 409 `upgrade_needed`: the cluster's level is below 6.
+/// has ended. 409 `upgrade_needed`: the cluster's upgrade is not finished.
 #[utoipa::path(get, path = "/v1/tenants/{tenant}/queues/{queue}/messages", tag = "clients",
     params(("tenant" = String, Path, description = "Its id or slug"),
         ("queue" = String, Path, description = "Its `id` in the list of queues"), ListParams),
@@ -84,7 +84,7 @@ async fn list_messages_in_queue(
 /// Gets a message in any queue, with up to 256 KiB of its payload.
 ///
 /// Get the rest of a longer payload with `offset`. 404 if the message has left the queue. 409 `upgrade_needed`: the cluster's
-/// level is below 6.
+/// upgrade is not finished.
 #[utoipa::path(get, path = "/v1/tenants/{tenant}/queues/{queue}/message", tag = "clients",
     params(("tenant" = String, Path, description = "Its id or slug"),
         ("queue" = String, Path, description = "Its `id` in the list of queues"), QueuedPartParams),

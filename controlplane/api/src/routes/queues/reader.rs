@@ -2,19 +2,16 @@
 
 use tessera_api_types::worker::DeadLetterNote;
 use tessera_api_types::{ErrorCode, MessageOrigin, QueuedMessage};
+use tessera_tenancy::TenantId;
 use tessera_tenancy::integration::Stamp;
 use tessera_tenancy::queues::QueueName;
 use tessera_tenancy::stored::{QueueEntry, StoredRequest, StoredResponse};
-use tessera_tenancy::{ClusterLevel, TenantId};
 
 use crate::app::App;
 use crate::error::ApiError;
 use crate::events::event_requests::time_of;
 use crate::integrations::opened::Opened;
 use crate::nodes::stored::{no_response, shape};
-
-/// What refusals call these requests.
-const WHAT: &str = "reading queues with whole payloads";
 
 /// Which part of which message.
 #[derive(Debug, serde::Deserialize, utoipa::IntoParams)]
@@ -34,6 +31,24 @@ pub(crate) struct QueueReader<'a> {
     pub(crate) queue: QueueName,
     /// The owner of these dead letters. Only it knows which secrets their errors may quote. Without it, no error is shown.
     pub(crate) integration: Option<Opened>,
+}
+
+/// What a queue knows of the origin of a message.
+enum Note {
+    /// In a backlog.
+    Stamp(Stamp),
+    /// Among dead letters.
+    DeadLetter(DeadLetterNote),
+}
+
+impl Note {
+    /// Nodes pass on the text as it is stored, so the kind of queue says what it is.
+    fn read(queue: &QueueName, text: &str) -> Option<Self> {
+        match queue.has_dead_letters() {
+            true => serde_json::from_str(text).ok().map(Self::DeadLetter),
+            false => text.parse().ok().map(Self::Stamp),
+        }
+    }
 }
 
 impl QueueReader<'_> {
@@ -74,20 +89,18 @@ impl QueueReader<'_> {
     fn show(&self, entry: QueueEntry) -> QueuedMessage {
         let mut shown = QueuedMessage::new(entry.sequence, shape(entry.message));
         shown.retain = Some(entry.retain);
-        let note = entry.note.unwrap_or_default();
-        if !self.queue.has_dead_letters() {
-            if let Ok(stamp) = note.parse() {
-                add_stamp(&mut shown, stamp);
-            }
-        } else if let Ok(note) = serde_json::from_str(&note) {
-            self.unwrap_dead_letter(&mut shown, note);
+        match entry.note.and_then(|text| Note::read(&self.queue, &text)) {
+            Some(Note::Stamp(stamp)) => add_stamp(&mut shown, stamp),
+            Some(Note::DeadLetter(note)) => self.unwrap_dead_letter(&mut shown, note),
+            None => {}
         }
         shown
     }
 
     /// Shows the message as it was published. The note goes, because its error may quote a secret.
     fn unwrap_dead_letter(&self, shown: &mut QueuedMessage, note: DeadLetterNote) {
-        shown.message.user_properties.pop();
+        let properties = &mut shown.message.user_properties;
+        properties.retain(|property| property.name != DeadLetterNote::PROPERTY);
         (shown.message.topic, shown.message.qos) = (note.topic, note.qos);
         shown.retain = Some(note.retain);
         let mut origin = MessageOrigin::new(note.id, time_of(note.time_ms));
@@ -98,18 +111,15 @@ impl QueueReader<'_> {
     }
 }
 
-/// Sends a request that older nodes do not know. They say so, and never respond with something else.
+/// Sends a request about whole queues. A node of 0.5.0 refuses it while its cluster is below level 6.
 pub(super) async fn read_queues(
     app: &App,
     tenant: TenantId,
     request: StoredRequest,
 ) -> Result<StoredResponse, ApiError> {
-    app.require_nodes_of_level(ClusterLevel::WHOLE_QUEUES, WHAT)?;
     let response = app.read_stored(tenant, request).await?;
-    if let StoredResponse::UpgradeNeeded | StoredResponse::Unknown = response {
-        let detail = format!(
-            "{WHAT} is not available until the operator has finished the upgrade by raising the cluster's level"
-        );
+    if response == StoredResponse::Unknown {
+        let detail = "reading queues with whole payloads is not available until the operator has finished upgrading the cluster";
         return Err(ApiError::new(ErrorCode::UpgradeNeeded, detail));
     }
     Ok(response)

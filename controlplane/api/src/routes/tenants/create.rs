@@ -8,10 +8,10 @@ use tessera_api_types::{ErrorCode, NewTenant, TenantDefinition, TenantDetails};
 use tessera_domain::text::{check_plan, check_slug};
 use tessera_domain::{Scope, Violation, labels};
 use tessera_store::{
-    CreateTenantError, OrganizationRow, TemplateRow, TenantDefaults, TenantNew, TenantRef,
-    TenantRow, TenantUpdate, Tx, View,
+    CreateTenantError, OrganizationRow, TemplateRow, TenantNew, TenantRef, TenantRow, TenantUpdate,
+    Tx, View,
 };
-use tessera_tenancy::{OrganizationId, PlanSlug, StoredForm, TenantId, TenantSlug};
+use tessera_tenancy::{OrganizationId, PlanSlug, TenantId, TenantSlug};
 use utoipa_axum::router::OpenApiRouter;
 
 use super::outcomes::{created, unchanged};
@@ -26,7 +26,8 @@ use crate::request::outcome::Audited;
 use crate::request::write::{Write, WriteParams};
 use crate::routes::collect;
 use crate::routing::handler::routes;
-use crate::templates::attaching::{self, AwaitedCopies};
+use crate::templates::attaching;
+use crate::templates::awaited_copies::AwaitedCopies;
 use crate::templates::forced::Backlogs;
 use crate::templates::managed::refuse_managed_settings;
 use crate::tenants::suspension::refuse_suspended_organization;
@@ -45,7 +46,6 @@ pub(in crate::routes) struct CheckedTenant {
     labels: BTreeMap<String, String>,
     deletion_protection: bool,
     is_spread: bool,
-    defaults: TenantDefaults,
     setup: Setup,
 }
 
@@ -72,7 +72,7 @@ impl CheckedTenant {
             organization,
             labels: self.labels,
             deletion_protection: self.deletion_protection,
-            defaults: self.defaults,
+            is_recovered: false,
         }
     }
 }
@@ -134,11 +134,6 @@ async fn write_new_tenant(
     let (setup, awaited) = (std::mem::take(&mut wanted.setup), AwaitedCopies::of(&write));
     let noted = awaited.clone();
     if write.caller.has_on_platform(Scope::TenantsCreate) {
-        if wanted.is_spread {
-            write
-                .app
-                .require_stored_form(StoredForm::SpreadTenants, "a spread tenant")?;
-        }
         let writing = write.on_platform(Scope::TenantsCreate, body, move |tx| {
             Box::pin(async move {
                 let new = resolved(tx, id, wanted).await?;
@@ -207,7 +202,7 @@ async fn create_or_find(
         return Ok(row);
     }
     let template = match &setup.template {
-        Some(name) => Some(attaching::find(app, tx, new.organization, name).await?),
+        Some(name) => Some(attaching::find(tx, new.organization, name).await?),
         None => None,
     };
     let created = match limited_by {
@@ -235,7 +230,6 @@ async fn create_or_find(
         return Ok(row);
     }
     let mut row = created?;
-    app.check_tenant_count(tx).await?;
     if template.is_some() || !setup.settings.is_empty() {
         tx.set_view(View::Tenant(row.id)).await?;
         row = set_up(app, tx, &row, template.as_ref(), setup).await?;
@@ -253,7 +247,7 @@ async fn set_up(
     setup: &Setup,
 ) -> Result<TenantRow, ApiError> {
     let update = TenantUpdate {
-        settings: with_settings(app, new, &setup.settings)?,
+        settings: with_settings(new, &setup.settings)?,
         ..new.as_update()
     };
     let mut row = tx.update_tenant(new, &update).await?;
@@ -351,19 +345,17 @@ async fn tenant_with_id(
         .await
 }
 
-/// Creates a tenant that nodes have data of. It is not new, so it does not get the settings of new tenants.
+/// Creates a tenant that nodes have data of.
 pub(in crate::routes) async fn adopt(
-    app: &App,
     tx: &mut Tx,
     id: TenantId,
     wanted: CheckedTenant,
 ) -> Result<Audited, ApiError> {
     let new = TenantNew {
-        defaults: TenantDefaults::Recovered,
+        is_recovered: true,
         ..resolved(tx, id, wanted).await?
     };
     let row = tx.create_tenant(&new).await?;
-    app.check_tenant_count(tx).await?;
     Ok(created(row))
 }
 
@@ -380,7 +372,6 @@ fn checked(slug: &str, given: TenantDefinition) -> Result<CheckedTenant, ApiErro
             labels: given.labels,
             deletion_protection: given.deletion_protection,
             is_spread: given.spread,
-            defaults: TenantDefaults::New,
             setup: Setup {
                 template: given.template,
                 settings: given

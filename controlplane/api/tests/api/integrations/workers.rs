@@ -25,10 +25,12 @@ fn consumers(worker: &MockWorker) -> BTreeSet<(ObjectId, u8)> {
 #[tokio::test]
 async fn only_the_key_of_workers_gets_assignments() {
     let mut rig = start().await;
-    let (token, poll) = (
-        |key| IntegrationKey::from_bytes(key).token(),
-        json!(PollRequest::default()),
-    );
+    let token = |key| IntegrationKey::from_bytes(key).token();
+    let mut poll = json!(PollRequest::default());
+    let too_old = rig.call(Method::POST, POLL_PATH).json(&poll);
+    let too_old = too_old.by(token(INTEGRATION_KEY).expose());
+    too_old.refused(409, "upgrade_needed").await;
+    poll["accepts_copies"] = true.into();
     for wrong in [rig.admin.as_str(), token([9; 32]).expose(), ""] {
         rig.call(Method::POST, POLL_PATH)
             .by(wrong)
@@ -239,20 +241,6 @@ async fn a_report_counts_once_and_only_for_the_settings_that_it_is_about() {
         format!(" {}", "é".repeat(511))
     );
 
-    worker
-        .report(&rig, |status| status.state = ConsumerState::Refused)
-        .await;
-    assert!(!worker.assignments[0].paused);
-    let stopped = status(&rig).await;
-    assert_eq!(stopped["state"], "failing");
-    assert!(stopped["notice"].to_string().contains("pause and resume"));
-    for action in ["pause", "resume"] {
-        act(&rig, action).expect(200).await;
-    }
-    worker
-        .report(&rig, |status| status.state = ConsumerState::Refused)
-        .await;
-    assert_eq!(status(&rig).await["state"], "starting");
     worker.be_silent_for(&rig, 6).await;
     assert_eq!(status(&rig).await["state"], "no_worker");
 }

@@ -37,7 +37,7 @@ export function Ranges({ cluster, machines }: { cluster: Cluster; machines: read
         <Stat
           name="At risk"
           value={ranges_at_risk == null ? undefined : formatNumber(ranges_at_risk)}
-          note={ranges_at_risk == null ? "Not reported by older nodes" : "Ranges with no spare replica"}
+          note="Ranges with no spare replica"
         />
         <Stat name="Without leader" value={formatNumber(ranges.filter(({ leader }) => !leader).length)} />
         <Stat name="Moving" value={formatNumber(ranges.filter(({ is_placed }) => !is_placed).length)} />
