@@ -398,15 +398,14 @@ type Cluster struct {
 	// Whether all members answer, none leaves or is behind, and all data is where it should be. Wait for it before you
 	// stop a node. Dispensable members do not count.
 	IsSettled bool `json:"is_settled"`
-	// Which formats and features the members may use. An operator raises it after an upgrade, up to the lowest `level_max`
-	// of the members. This version knows the levels up to 6.
+	// Which stored formats the members may use. It rises by itself when all members have run a new version for a day, up
+	// to the lowest `level_max` of the members. This version knows the levels up to 6.
 	Level int64 `json:"level"`
 	// All nodes that belong to the cluster, or did.
 	Members []ClusterMember `json:"members"`
 	// The ranges of which a member that answers has a replica.
 	Ranges []ClusterRange `json:"ranges"`
-	// Ranges with several voters that have none to spare: one more failure stops them, or they have stopped. Missing if a
-	// node of release 0.3.0 or earlier has answered.
+	// Ranges with several voters that have none to spare: one more failure stops them, or they have stopped.
 	RangesAtRisk *int64 `json:"ranges_at_risk,omitzero"`
 }
 
@@ -1985,8 +1984,7 @@ type Node struct {
 	Problem string `json:"problem,omitzero"`
 	// A fingerprint of each key in its `push.key`.
 	PushKeyFingerprints []string `json:"push_key_fingerprints,omitzero"`
-	// Its CPU, memory and disk. Missing if it has not reported them in the last ten seconds. Releases up to 0.3.0 never
-	// do.
+	// Its CPU, memory and disk. Missing if it has not reported them in the last ten seconds.
 	Resources *NodeResources `json:"resources,omitzero"`
 	// A fingerprint of each key in its `server.key`. The control plane logs its own when it starts.
 	ServerKeyFingerprints []string `json:"server_key_fingerprints,omitzero"`
@@ -3444,7 +3442,7 @@ type TenantCreate struct {
 	Organization *string `json:"organization,omitzero"`
 	// The slug of a plan.
 	Plan string `json:"plan"`
-	// Settings that differ from those of a new tenant, by name. They must not contradict its template.
+	// Settings to choose, by name; the others follow their defaults. They must not contradict its template.
 	Settings SettingChoices `json:"settings,omitzero"`
 	// A DNS label: 1 to 63 of `a-z 0-9 -`, a letter first, no hyphen last.
 	Slug string `json:"slug"`
@@ -3467,7 +3465,7 @@ type TenantEnsure struct {
 	Organization *string `json:"organization,omitzero"`
 	// The slug of a plan.
 	Plan string `json:"plan"`
-	// Settings that differ from those of a new tenant, by name. They must not contradict its template.
+	// Settings to choose, by name; the others follow their defaults. They must not contradict its template.
 	Settings SettingChoices `json:"settings,omitzero"`
 	// Spreads its connections, sessions and retained messages over all nodes. Only the platform may set it, and it cannot
 	// be undone.
@@ -3896,7 +3894,7 @@ type VerificationCode struct {
 type WebhookAttempt struct {
 	// Whether the status of the response was 200 to 299.
 	Accepted bool `json:"accepted"`
-	// How long it took, in milliseconds. Missing if a node of release 0.3.0 or earlier sent it.
+	// How long it took, in milliseconds.
 	DurationMs *int64 `json:"duration_ms,omitzero"`
 	// Why it has failed; null if it was accepted.
 	Error string `json:"error,omitzero"`

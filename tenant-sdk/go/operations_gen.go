@@ -1554,7 +1554,7 @@ func (c *Client) DisconnectClientByQuery(ctx context.Context, tenant string, cli
 // stay.
 //
 // A message that is already on its way may still arrive. While `more` is true, call again. 404 if the client has no
-// stored session. 409 `upgrade_needed`: the cluster's level is below 4.
+// stored session.
 //
 // It calls DELETE /v1/tenants/{tenant}/clients/{client_id}/queue. Options: [DropQueuedMessagesParams].
 //
@@ -1712,7 +1712,7 @@ func (c *Client) GetClientByQuery(ctx context.Context, tenant string, clientID s
 // GetMessageInQueue gets a message in any queue, with up to 256 KiB of its payload.
 //
 // Get the rest of a longer payload with `offset`. 404 if the message has left the queue. 409 `upgrade_needed`: the
-// cluster's level is below 6.
+// cluster's upgrade is not finished.
 //
 // It calls GET /v1/tenants/{tenant}/queues/{queue}/message. Options: [GetMessageInQueueParams].
 //
@@ -1743,7 +1743,7 @@ func (p GetMessageInQueueParams) apply(r *request) error {
 // GetQueuedMessage gets a message in a client's queue, with up to 256 KiB of its payload.
 //
 // Get the rest of a longer payload with `offset`. 404 if the message has left the queue. 409 `upgrade_needed`: the
-// cluster's level is below 6.
+// cluster's upgrade is not finished.
 //
 // It calls GET /v1/tenants/{tenant}/clients/{client_id}/queue/message. Options: [GetQueuedMessageParams].
 //
@@ -1875,7 +1875,7 @@ func (p ListClientsParams) apply(r *request) error {
 // ListMessagesInQueue lists the messages in any queue, the oldest first, each with up to 256 KiB of its payload.
 //
 // Listing them changes nothing. A page ends early at 512 KiB, and may be empty and yet have a `next_cursor`. 404 if
-// the queue has ended. 409 `upgrade_needed`: the cluster's level is below 6.
+// the queue has ended. 409 `upgrade_needed`: the cluster's upgrade is not finished.
 //
 // It calls GET /v1/tenants/{tenant}/queues/{queue}/messages. Options: [ListMessagesInQueueParams].
 //
@@ -1975,7 +1975,7 @@ func (p ListQueuedMessagesByQueryParams) apply(r *request) error {
 // ListQueues lists the queues of a tenant in which messages wait.
 //
 // They belong to sessions, to shared subscriptions, and to integrations. A node examines 5,000 sessions for one page,
-// so a page may be empty and yet have a `next_cursor`. 409 `upgrade_needed`: the cluster's level is below 6.
+// so a page may be empty and yet have a `next_cursor`. 409 `upgrade_needed`: the cluster's upgrade is not finished.
 //
 // It calls GET /v1/tenants/{tenant}/queues. Options: [ListQueuesParams].
 //
@@ -2946,7 +2946,7 @@ func (c *Client) DeleteIntegration(ctx context.Context, tenant string, integrati
 
 // GetDeadLetter gets a dead letter with its properties, and up to 256 KiB of its payload.
 //
-// Get the rest of a longer payload with `offset`. 409 `upgrade_needed`: the cluster's level is below 6.
+// Get the rest of a longer payload with `offset`. 409 `upgrade_needed`: the cluster's upgrade is not finished.
 //
 // It calls GET /v1/tenants/{tenant}/integrations/{integration}/dead-letters/message. Options: [GetDeadLetterParams].
 //
@@ -3162,8 +3162,7 @@ func (c *Client) RotateIntegrationSecret(ctx context.Context, tenant string, int
 
 // RotateIntegrationSecretParams is the [Option] with the optional parameters of [Client.RotateIntegrationSecret].
 type RotateIntegrationSecretParams struct {
-	// For how long requests are also signed with the former secret; 0 if it has leaked. Unless given: a day, or 0 while a
-	// node is not upgraded.
+	// For how long requests are also signed with the former secret; 0 if it has leaked. Unless given: a day.
 	OverlapSeconds *int64
 }
 
@@ -4882,8 +4881,7 @@ func (c *Client) RotateTemplateEventWebhook(ctx context.Context, organization st
 
 // RotateTemplateEventWebhookParams is the [Option] with the optional parameters of [Client.RotateTemplateEventWebhook].
 type RotateTemplateEventWebhookParams struct {
-	// For how long requests are also signed with the former secret; 0 if it has leaked. Unless given: a day, or 0 while a
-	// node is not upgraded.
+	// For how long requests are also signed with the former secret; 0 if it has leaked. Unless given: a day.
 	OverlapSeconds *int64
 }
 
@@ -4914,8 +4912,7 @@ func (c *Client) RotateTemplateIntegration(ctx context.Context, organization str
 
 // RotateTemplateIntegrationParams is the [Option] with the optional parameters of [Client.RotateTemplateIntegration].
 type RotateTemplateIntegrationParams struct {
-	// For how long requests are also signed with the former secret; 0 if it has leaked. Unless given: a day, or 0 while a
-	// node is not upgraded.
+	// For how long requests are also signed with the former secret; 0 if it has leaked. Unless given: a day.
 	OverlapSeconds *int64
 }
 
@@ -5191,10 +5188,9 @@ func (p ListTenantsParams) apply(r *request) error {
 
 // PatchTenant changes a tenant's plan, labels, settings, template or protection against deletion.
 //
-// A merge patch: what is absent stays, a label that is null is removed, a setting that is null gets the value of a new
-// tenant. Changing the plan needs the scope `plans:assign`. Overrides of quotas stay. A customer chooses among the
-// plans of its organization, at most 10 times in 24 hours. A changed setting applies to the next message of connected
-// devices.
+// A merge patch: what is absent stays, a label that is null is removed, a setting that is null follows its default.
+// Changing the plan needs the scope `plans:assign`. Overrides of quotas stay. A customer chooses among the plans of
+// its organization, at most 10 times in 24 hours. A changed setting applies to the next message of connected devices.
 //
 // A `template` is applied at once, and needs the scopes for what the former and the new one contain. A tenant that
 // leaves a template keeps its policies and settings, and loses its caps and the other copies. 409 `template_conflict`:
@@ -6184,8 +6180,7 @@ func (c *Client) RotateEventWebhook(ctx context.Context, tenant string, eventWeb
 
 // RotateEventWebhookParams is the [Option] with the optional parameters of [Client.RotateEventWebhook].
 type RotateEventWebhookParams struct {
-	// For how long requests are also signed with the former secret; 0 if it has leaked. Unless given: a day, or 0 while a
-	// node is not upgraded.
+	// For how long requests are also signed with the former secret; 0 if it has leaked. Unless given: a day.
 	OverlapSeconds *int64
 }
 
@@ -6215,8 +6210,7 @@ func (c *Client) RotateLoginWebhook(ctx context.Context, tenant string, loginWeb
 
 // RotateLoginWebhookParams is the [Option] with the optional parameters of [Client.RotateLoginWebhook].
 type RotateLoginWebhookParams struct {
-	// For how long requests are also signed with the former secret; 0 if it has leaked. Unless given: a day, or 0 while a
-	// node is not upgraded.
+	// For how long requests are also signed with the former secret; 0 if it has leaked. Unless given: a day.
 	OverlapSeconds *int64
 }
 

@@ -824,17 +824,15 @@ class Cluster(TypedDict):
     before you stop a node. Dispensable members do not count.
     """
     level: int
-    """Which formats and features the members may use. An operator raises it after an upgrade, up to the lowest
-    `level_max` of the members. This version knows the levels up to 6.
+    """Which stored formats the members may use. It rises by itself when all members have run a new version for a
+    day, up to the lowest `level_max` of the members. This version knows the levels up to 6.
     """
     members: list[ClusterMember]
     """All nodes that belong to the cluster, or did."""
     ranges: list[ClusterRange]
     """The ranges of which a member that answers has a replica."""
     ranges_at_risk: NotRequired[int | None]
-    """Ranges with several voters that have none to spare: one more failure stops them, or they have stopped.
-    Missing if a node of release 0.3.0 or earlier has answered.
-    """
+    """Ranges with several voters that have none to spare: one more failure stops them, or they have stopped."""
 
 
 class ClusterLevelPut(TypedDict):
@@ -1536,7 +1534,7 @@ class WebhookAttempt(TypedDict):
     accepted: bool
     """Whether the status of the response was 200 to 299."""
     duration_ms: NotRequired[int]
-    """How long it took, in milliseconds. Missing if a node of release 0.3.0 or earlier sent it."""
+    """How long it took, in milliseconds."""
     error: NotRequired[str | None]
     """Why it has failed; null if it was accepted."""
     events: int
@@ -2669,9 +2667,7 @@ class Node(TypedDict):
     push_key_fingerprints: NotRequired[list[str]]
     """A fingerprint of each key in its `push.key`."""
     resources: NotRequired[NodeResources]
-    """Its CPU, memory and disk. Missing if it has not reported them in the last ten seconds. Releases up to
-    0.3.0 never do.
-    """
+    """Its CPU, memory and disk. Missing if it has not reported them in the last ten seconds."""
     server_key_fingerprints: NotRequired[list[str]]
     """A fingerprint of each key in its `server.key`. The control plane logs its own when it starts."""
 
@@ -4426,7 +4422,7 @@ class TenantCreate(TypedDict):
     plan: PlanName
     """The slug of a plan."""
     settings: NotRequired[SettingChoices]
-    """Settings that differ from those of a new tenant, by name. They must not contradict its template."""
+    """Settings to choose, by name; the others follow their defaults. They must not contradict its template."""
     slug: Slug
     """A DNS label: 1 to 63 of `a-z 0-9 -`, a letter first, no hyphen last."""
     spread: NotRequired[bool]
@@ -4451,7 +4447,7 @@ class TenantEnsure(TypedDict):
     plan: PlanName
     """The slug of a plan."""
     settings: NotRequired[SettingChoices]
-    """Settings that differ from those of a new tenant, by name. They must not contradict its template."""
+    """Settings to choose, by name; the others follow their defaults. They must not contradict its template."""
     spread: NotRequired[bool]
     """Spreads its connections, sessions and retained messages over all nodes. Only the platform may set it, and
     it cannot be undone.

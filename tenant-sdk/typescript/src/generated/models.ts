@@ -575,18 +575,15 @@ export interface Cluster {
    */
   is_settled: boolean;
   /**
-   * Which formats and features the members may use. An operator raises it after an upgrade, up to the lowest
-   * `level_max` of the members. This version knows the levels up to 6.
+   * Which stored formats the members may use. It rises by itself when all members have run a new version for a day,
+   * up to the lowest `level_max` of the members. This version knows the levels up to 6.
    */
   level: number;
   /** All nodes that belong to the cluster, or did. */
   members: ClusterMember[];
   /** The ranges of which a member that answers has a replica. */
   ranges: ClusterRange[];
-  /**
-   * Ranges with several voters that have none to spare: one more failure stops them, or they have stopped. Missing
-   * if a node of release 0.3.0 or earlier has answered.
-   */
+  /** Ranges with several voters that have none to spare: one more failure stops them, or they have stopped. */
   ranges_at_risk?: number | null | undefined;
 }
 
@@ -2307,10 +2304,7 @@ export interface Node {
   problem?: string | null | undefined;
   /** A fingerprint of each key in its `push.key`. */
   push_key_fingerprints?: string[] | undefined;
-  /**
-   * Its CPU, memory and disk. Missing if it has not reported them in the last ten seconds. Releases up to 0.3.0
-   * never do.
-   */
+  /** Its CPU, memory and disk. Missing if it has not reported them in the last ten seconds. */
   resources?: NodeResources | undefined;
   /** A fingerprint of each key in its `server.key`. The control plane logs its own when it starts. */
   server_key_fingerprints?: string[] | undefined;
@@ -3952,7 +3946,7 @@ export interface TenantCreate {
   organization?: OrganizationName | null | undefined;
   /** The slug of a plan. */
   plan: PlanName;
-  /** Settings that differ from those of a new tenant, by name. They must not contradict its template. */
+  /** Settings to choose, by name; the others follow their defaults. They must not contradict its template. */
   settings?: SettingChoices | undefined;
   /** A DNS label: 1 to 63 of `a-z 0-9 -`, a letter first, no hyphen last. */
   slug: Slug;
@@ -3978,7 +3972,7 @@ export interface TenantEnsure {
   organization?: OrganizationName | null | undefined;
   /** The slug of a plan. */
   plan: PlanName;
-  /** Settings that differ from those of a new tenant, by name. They must not contradict its template. */
+  /** Settings to choose, by name; the others follow their defaults. They must not contradict its template. */
   settings?: SettingChoices | undefined;
   /**
    * Spreads its connections, sessions and retained messages over all nodes. Only the platform may set it, and it
@@ -4464,7 +4458,7 @@ export interface VerificationCode {
 export interface WebhookAttempt {
   /** Whether the status of the response was 200 to 299. */
   accepted: boolean;
-  /** How long it took, in milliseconds. Missing if a node of release 0.3.0 or earlier sent it. */
+  /** How long it took, in milliseconds. */
   duration_ms?: number | undefined;
   /** Why it has failed; null if it was accepted. */
   error?: string | null | undefined;

@@ -3268,10 +3268,10 @@ export class Operations {
   /**
    * Changes a tenant's plan, labels, settings, template or protection against deletion.
    *
-   * A merge patch: what is absent stays, a label that is null is removed, a setting that is null gets the value of
-   * a new tenant. Changing the plan needs the scope `plans:assign`. Overrides of quotas stay. A customer chooses
-   * among the plans of its organization, at most 10 times in 24 hours. A changed setting applies to the next
-   * message of connected devices.
+   * A merge patch: what is absent stays, a label that is null is removed, a setting that is null follows its
+   * default. Changing the plan needs the scope `plans:assign`. Overrides of quotas stay. A customer chooses among
+   * the plans of its organization, at most 10 times in 24 hours. A changed setting applies to the next message of
+   * connected devices.
    *
    * A `template` is applied at once, and needs the scopes for what the former and the new one contain. A tenant
    * that leaves a template keeps its policies and settings, and loses its caps and the other copies. 409
@@ -4141,7 +4141,7 @@ export class Operations {
    * Drops up to 1,000 of the oldest messages in a client's queue. Its session and its connection stay.
    *
    * A message that is already on its way may still arrive. While `more` is true, call again. 404 if the client has
-   * no stored session. 409 `upgrade_needed`: the cluster's level is below 4.
+   * no stored session.
    *
    * `DELETE /v1/tenants/{tenant}/clients/{client_id}/queue`
    *
@@ -4194,7 +4194,7 @@ export class Operations {
    * Gets a message in a client's queue, with up to 256 KiB of its payload.
    *
    * Get the rest of a longer payload with `offset`. 404 if the message has left the queue. 409 `upgrade_needed`:
-   * the cluster's level is below 6.
+   * the cluster's upgrade is not finished.
    *
    * `GET /v1/tenants/{tenant}/clients/{client_id}/queue/message`
    *
@@ -5235,7 +5235,7 @@ export class Operations {
   /**
    * Gets a dead letter with its properties, and up to 256 KiB of its payload.
    *
-   * Get the rest of a longer payload with `offset`. 409 `upgrade_needed`: the cluster's level is below 6.
+   * Get the rest of a longer payload with `offset`. 409 `upgrade_needed`: the cluster's upgrade is not finished.
    *
    * `GET /v1/tenants/{tenant}/integrations/{integration}/dead-letters/message`
    *
@@ -5935,8 +5935,8 @@ export class Operations {
    * Lists the queues of a tenant in which messages wait.
    *
    * They belong to sessions, to shared subscriptions, and to integrations. A node examines 5,000 sessions for one
-   * page, so a page may be empty and yet have a `next_cursor`. 409 `upgrade_needed`: the cluster's level is below
-   * 6.
+   * page, so a page may be empty and yet have a `next_cursor`. 409 `upgrade_needed`: the cluster's upgrade is not
+   * finished.
    *
    * `GET /v1/tenants/{tenant}/queues`
    *
@@ -5957,7 +5957,7 @@ export class Operations {
    * Gets a message in any queue, with up to 256 KiB of its payload.
    *
    * Get the rest of a longer payload with `offset`. 404 if the message has left the queue. 409 `upgrade_needed`:
-   * the cluster's level is below 6.
+   * the cluster's upgrade is not finished.
    *
    * `GET /v1/tenants/{tenant}/queues/{queue}/message`
    *
@@ -5985,7 +5985,7 @@ export class Operations {
    * Lists the messages in any queue, the oldest first, each with up to 256 KiB of its payload.
    *
    * Listing them changes nothing. A page ends early at 512 KiB, and may be empty and yet have a `next_cursor`. 404
-   * if the queue has ended. 409 `upgrade_needed`: the cluster's level is below 6.
+   * if the queue has ended. 409 `upgrade_needed`: the cluster's upgrade is not finished.
    *
    * `GET /v1/tenants/{tenant}/queues/{queue}/messages`
    *
@@ -6936,10 +6936,7 @@ export interface PutTemplateParams extends CallOptions {
 export interface RotateTemplateEventWebhookParams extends CallOptions {
   /** `applied` waits up to five seconds until every live node has applied the write; 202 if one has not. */
   wait?: "applied" | undefined;
-  /**
-   * For how long requests are also signed with the former secret; 0 if it has leaked. Unless given: a day, or 0
-   * while a node is not upgraded.
-   */
+  /** For how long requests are also signed with the former secret; 0 if it has leaked. Unless given: a day. */
   overlapSeconds?: number | undefined;
   /** The `ETag` that was read. */
   ifMatch?: string | undefined;
@@ -6959,10 +6956,7 @@ export interface ListTemplateFailuresParams extends CallOptions {
 export interface RotateTemplateIntegrationParams extends CallOptions {
   /** `applied` waits up to five seconds until every live node has applied the write; 202 if one has not. */
   wait?: "applied" | undefined;
-  /**
-   * For how long requests are also signed with the former secret; 0 if it has leaked. Unless given: a day, or 0
-   * while a node is not upgraded.
-   */
+  /** For how long requests are also signed with the former secret; 0 if it has leaked. Unless given: a day. */
   overlapSeconds?: number | undefined;
   /** The `ETag` that was read. */
   ifMatch?: string | undefined;
@@ -8010,10 +8004,7 @@ export interface ResendEventsParams extends CallOptions {
 export interface RotateEventWebhookParams extends CallOptions {
   /** `applied` waits up to five seconds until every live node has applied the write; 202 if one has not. */
   wait?: "applied" | undefined;
-  /**
-   * For how long requests are also signed with the former secret; 0 if it has leaked. Unless given: a day, or 0
-   * while a node is not upgraded.
-   */
+  /** For how long requests are also signed with the former secret; 0 if it has leaked. Unless given: a day. */
   overlapSeconds?: number | undefined;
   /** The `ETag` that was read. */
   ifMatch?: string | undefined;
@@ -8143,10 +8134,7 @@ export interface ResumeIntegrationParams extends CallOptions {
 export interface RotateIntegrationSecretParams extends CallOptions {
   /** `applied` waits up to five seconds until every live node has applied the write; 202 if one has not. */
   wait?: "applied" | undefined;
-  /**
-   * For how long requests are also signed with the former secret; 0 if it has leaked. Unless given: a day, or 0
-   * while a node is not upgraded.
-   */
+  /** For how long requests are also signed with the former secret; 0 if it has leaked. Unless given: a day. */
   overlapSeconds?: number | undefined;
   /** The `ETag` that was read. */
   ifMatch?: string | undefined;
@@ -8196,10 +8184,7 @@ export interface PutLoginWebhookParams extends CallOptions {
 export interface RotateLoginWebhookParams extends CallOptions {
   /** `applied` waits up to five seconds until every live node has applied the write; 202 if one has not. */
   wait?: "applied" | undefined;
-  /**
-   * For how long requests are also signed with the former secret; 0 if it has leaked. Unless given: a day, or 0
-   * while a node is not upgraded.
-   */
+  /** For how long requests are also signed with the former secret; 0 if it has leaked. Unless given: a day. */
   overlapSeconds?: number | undefined;
   /** The `ETag` that was read. */
   ifMatch?: string | undefined;

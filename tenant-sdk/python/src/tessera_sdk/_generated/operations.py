@@ -1530,7 +1530,7 @@ class Operations:
             event_webhook: Its name.
             wait: `applied` waits up to five seconds until every live node has applied the write; 202 if one has not.
             overlap_seconds: For how long requests are also signed with the former secret; 0 if it has leaked. Unless
-                given: a day, or 0 while a node is not upgraded.
+                given: a day.
             if_match: The `ETag` that was read.
             idempotency_key: Makes the request safe to repeat for 24 hours: the same key and body get the same answer.
         """
@@ -1597,7 +1597,7 @@ class Operations:
             integration: Its name.
             wait: `applied` waits up to five seconds until every live node has applied the write; 202 if one has not.
             overlap_seconds: For how long requests are also signed with the former secret; 0 if it has leaked. Unless
-                given: a day, or 0 while a node is not upgraded.
+                given: a day.
             if_match: The `ETag` that was read.
             idempotency_key: Makes the request safe to repeat for 24 hours: the same key and body get the same answer.
         """
@@ -3558,10 +3558,10 @@ class Operations:
     ) -> Versioned[models.Tenant]:
         """Changes a tenant's plan, labels, settings, template or protection against deletion.
 
-        A merge patch: what is absent stays, a label that is null is removed, a setting that is null gets the
-        value of a new tenant. Changing the plan needs the scope `plans:assign`. Overrides of quotas stay. A
-        customer chooses among the plans of its organization, at most 10 times in 24 hours. A changed setting
-        applies to the next message of connected devices.
+        A merge patch: what is absent stays, a label that is null is removed, a setting that is null follows its
+        default. Changing the plan needs the scope `plans:assign`. Overrides of quotas stay. A customer chooses
+        among the plans of its organization, at most 10 times in 24 hours. A changed setting applies to the next
+        message of connected devices.
 
         A `template` is applied at once, and needs the scopes for what the former and the new one contain. A
         tenant that leaves a template keeps its policies and settings, and loses its caps and the other copies.
@@ -4512,7 +4512,7 @@ class Operations:
         """Drops up to 1,000 of the oldest messages in a client's queue. Its session and its connection stay.
 
         A message that is already on its way may still arrive. While `more` is true, call again. 404 if the client
-        has no stored session. 409 `upgrade_needed`: the cluster's level is below 4.
+        has no stored session.
 
         `DELETE /v1/tenants/{tenant}/clients/{client_id}/queue`
 
@@ -4572,7 +4572,7 @@ class Operations:
         """Gets a message in a client's queue, with up to 256 KiB of its payload.
 
         Get the rest of a longer payload with `offset`. 404 if the message has left the queue. 409
-        `upgrade_needed`: the cluster's level is below 6.
+        `upgrade_needed`: the cluster's upgrade is not finished.
 
         `GET /v1/tenants/{tenant}/clients/{client_id}/queue/message`
 
@@ -5377,7 +5377,7 @@ class Operations:
             event_webhook: Its name.
             wait: `applied` waits up to five seconds until every live node has applied the write; 202 if one has not.
             overlap_seconds: For how long requests are also signed with the former secret; 0 if it has leaked. Unless
-                given: a day, or 0 while a node is not upgraded.
+                given: a day.
             if_match: The `ETag` that was read.
             idempotency_key: Makes the request safe to repeat for 24 hours: the same key and body get the same answer.
         """
@@ -5737,7 +5737,8 @@ class Operations:
     ) -> Response[models.QueuedMessage]:
         """Gets a dead letter with its properties, and up to 256 KiB of its payload.
 
-        Get the rest of a longer payload with `offset`. 409 `upgrade_needed`: the cluster's level is below 6.
+        Get the rest of a longer payload with `offset`. 409 `upgrade_needed`: the cluster's upgrade is not
+        finished.
 
         `GET /v1/tenants/{tenant}/integrations/{integration}/dead-letters/message`
 
@@ -5872,7 +5873,7 @@ class Operations:
             integration: Its name.
             wait: `applied` waits up to five seconds until every live node has applied the write; 202 if one has not.
             overlap_seconds: For how long requests are also signed with the former secret; 0 if it has leaked. Unless
-                given: a day, or 0 while a node is not upgraded.
+                given: a day.
             if_match: The `ETag` that was read.
             idempotency_key: Makes the request safe to repeat for 24 hours: the same key and body get the same answer.
         """
@@ -6079,7 +6080,7 @@ class Operations:
             login_webhook: Its name.
             wait: `applied` waits up to five seconds until every live node has applied the write; 202 if one has not.
             overlap_seconds: For how long requests are also signed with the former secret; 0 if it has leaked. Unless
-                given: a day, or 0 while a node is not upgraded.
+                given: a day.
             if_match: The `ETag` that was read.
             idempotency_key: Makes the request safe to repeat for 24 hours: the same key and body get the same answer.
         """
@@ -6494,8 +6495,8 @@ class Operations:
         """Lists the queues of a tenant in which messages wait.
 
         They belong to sessions, to shared subscriptions, and to integrations. A node examines 5,000 sessions for
-        one page, so a page may be empty and yet have a `next_cursor`. 409 `upgrade_needed`: the cluster's level
-        is below 6.
+        one page, so a page may be empty and yet have a `next_cursor`. 409 `upgrade_needed`: the cluster's upgrade
+        is not finished.
 
         `GET /v1/tenants/{tenant}/queues`
 
@@ -6524,7 +6525,7 @@ class Operations:
         """Gets a message in any queue, with up to 256 KiB of its payload.
 
         Get the rest of a longer payload with `offset`. 404 if the message has left the queue. 409
-        `upgrade_needed`: the cluster's level is below 6.
+        `upgrade_needed`: the cluster's upgrade is not finished.
 
         `GET /v1/tenants/{tenant}/queues/{queue}/message`
 
@@ -6554,7 +6555,7 @@ class Operations:
         """Lists the messages in any queue, the oldest first, each with up to 256 KiB of its payload.
 
         Listing them changes nothing. A page ends early at 512 KiB, and may be empty and yet have a `next_cursor`.
-        404 if the queue has ended. 409 `upgrade_needed`: the cluster's level is below 6.
+        404 if the queue has ended. 409 `upgrade_needed`: the cluster's upgrade is not finished.
 
         `GET /v1/tenants/{tenant}/queues/{queue}/messages`
 

@@ -295,7 +295,7 @@ impl Api<'_> {
     /// Drops up to 1,000 of the oldest messages in a client's queue. Its session and its connection stay.
     ///
     /// A message that is already on its way may still arrive. While `more` is true, call again. 404 if the client has no
-    /// stored session. 409 `upgrade_needed`: the cluster's level is below 4.
+    /// stored session.
     ///
     /// `DELETE /v1/tenants/{tenant}/clients/{client_id}/queue`
     ///
@@ -332,7 +332,7 @@ impl Api<'_> {
     /// Gets a message in a client's queue, with up to 256 KiB of its payload.
     ///
     /// Get the rest of a longer payload with `offset`. 404 if the message has left the queue. 409 `upgrade_needed`: the
-    /// cluster's level is below 6.
+    /// cluster's upgrade is not finished.
     ///
     /// `GET /v1/tenants/{tenant}/clients/{client_id}/queue/message`
     ///
@@ -431,7 +431,7 @@ impl Api<'_> {
     /// Lists the queues of a tenant in which messages wait.
     ///
     /// They belong to sessions, to shared subscriptions, and to integrations. A node examines 5,000 sessions for one page,
-    /// so a page may be empty and yet have a `next_cursor`. 409 `upgrade_needed`: the cluster's level is below 6.
+    /// so a page may be empty and yet have a `next_cursor`. 409 `upgrade_needed`: the cluster's upgrade is not finished.
     ///
     /// `GET /v1/tenants/{tenant}/queues`
     ///
@@ -444,7 +444,7 @@ impl Api<'_> {
     /// Gets a message in any queue, with up to 256 KiB of its payload.
     ///
     /// Get the rest of a longer payload with `offset`. 404 if the message has left the queue. 409 `upgrade_needed`: the
-    /// cluster's level is below 6.
+    /// cluster's upgrade is not finished.
     ///
     /// `GET /v1/tenants/{tenant}/queues/{queue}/message`
     ///
@@ -465,7 +465,7 @@ impl Api<'_> {
     /// Lists the messages in any queue, the oldest first, each with up to 256 KiB of its payload.
     ///
     /// Listing them changes nothing. A page ends early at 512 KiB, and may be empty and yet have a `next_cursor`. 404 if
-    /// the queue has ended. 409 `upgrade_needed`: the cluster's level is below 6.
+    /// the queue has ended. 409 `upgrade_needed`: the cluster's upgrade is not finished.
     ///
     /// `GET /v1/tenants/{tenant}/queues/{queue}/messages`
     ///

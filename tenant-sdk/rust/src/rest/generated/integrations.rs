@@ -127,7 +127,7 @@ impl Api<'_> {
 
     /// Gets a dead letter with its properties, and up to 256 KiB of its payload.
     ///
-    /// Get the rest of a longer payload with `offset`. 409 `upgrade_needed`: the cluster's level is below 6.
+    /// Get the rest of a longer payload with `offset`. 409 `upgrade_needed`: the cluster's upgrade is not finished.
     ///
     /// `GET /v1/tenants/{tenant}/integrations/{integration}/dead-letters/message`
     ///
@@ -377,8 +377,7 @@ impl TakesIfMatch for RotateIntegrationSecret {}
 impl TakesIdempotencyKey for RotateIntegrationSecret {}
 
 impl Call<Versioned<types::Integration>, RotateIntegrationSecret> {
-    /// For how long requests are also signed with the former secret; 0 if it has leaked. Unless given: a day, or 0 while a
-    /// node is not upgraded.
+    /// For how long requests are also signed with the former secret; 0 if it has leaked. Unless given: a day.
     pub fn overlap_seconds(self, overlap_seconds: u64) -> Self {
         self.with("overlap_seconds", &query_text(overlap_seconds))
     }

@@ -255,8 +255,7 @@ impl TakesIfMatch for RotateTemplateEventWebhook {}
 impl TakesIdempotencyKey for RotateTemplateEventWebhook {}
 
 impl Call<Versioned<types::Template>, RotateTemplateEventWebhook> {
-    /// For how long requests are also signed with the former secret; 0 if it has leaked. Unless given: a day, or 0 while a
-    /// node is not upgraded.
+    /// For how long requests are also signed with the former secret; 0 if it has leaked. Unless given: a day.
     pub fn overlap_seconds(self, overlap_seconds: u64) -> Self {
         self.with("overlap_seconds", &query_text(overlap_seconds))
     }
@@ -275,8 +274,7 @@ impl TakesIfMatch for RotateTemplateIntegration {}
 impl TakesIdempotencyKey for RotateTemplateIntegration {}
 
 impl Call<Versioned<types::Template>, RotateTemplateIntegration> {
-    /// For how long requests are also signed with the former secret; 0 if it has leaked. Unless given: a day, or 0 while a
-    /// node is not upgraded.
+    /// For how long requests are also signed with the former secret; 0 if it has leaked. Unless given: a day.
     pub fn overlap_seconds(self, overlap_seconds: u64) -> Self {
         self.with("overlap_seconds", &query_text(overlap_seconds))
     }

@@ -84,10 +84,9 @@ impl Api<'_> {
 
     /// Changes a tenant's plan, labels, settings, template or protection against deletion.
     ///
-    /// A merge patch: what is absent stays, a label that is null is removed, a setting that is null gets the value of a new
-    /// tenant. Changing the plan needs the scope `plans:assign`. Overrides of quotas stay. A customer chooses among the
-    /// plans of its organization, at most 10 times in 24 hours. A changed setting applies to the next message of connected
-    /// devices.
+    /// A merge patch: what is absent stays, a label that is null is removed, a setting that is null follows its default.
+    /// Changing the plan needs the scope `plans:assign`. Overrides of quotas stay. A customer chooses among the plans of
+    /// its organization, at most 10 times in 24 hours. A changed setting applies to the next message of connected devices.
     ///
     /// A `template` is applied at once, and needs the scopes for what the former and the new one contain. A tenant that
     /// leaves a template keeps its policies and settings, and loses its caps and the other copies. 409 `template_conflict`:

@@ -218,8 +218,7 @@ impl TakesIfMatch for RotateEventWebhook {}
 impl TakesIdempotencyKey for RotateEventWebhook {}
 
 impl Call<Versioned<types::EventWebhook>, RotateEventWebhook> {
-    /// For how long requests are also signed with the former secret; 0 if it has leaked. Unless given: a day, or 0 while a
-    /// node is not upgraded.
+    /// For how long requests are also signed with the former secret; 0 if it has leaked. Unless given: a day.
     pub fn overlap_seconds(self, overlap_seconds: u64) -> Self {
         self.with("overlap_seconds", &query_text(overlap_seconds))
     }
@@ -257,8 +256,7 @@ impl TakesIfMatch for RotateLoginWebhook {}
 impl TakesIdempotencyKey for RotateLoginWebhook {}
 
 impl Call<Versioned<types::LoginWebhook>, RotateLoginWebhook> {
-    /// For how long requests are also signed with the former secret; 0 if it has leaked. Unless given: a day, or 0 while a
-    /// node is not upgraded.
+    /// For how long requests are also signed with the former secret; 0 if it has leaked. Unless given: a day.
     pub fn overlap_seconds(self, overlap_seconds: u64) -> Self {
         self.with("overlap_seconds", &query_text(overlap_seconds))
     }
