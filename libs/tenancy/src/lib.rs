@@ -67,6 +67,7 @@ mod key_file;
 mod response_size;
 mod spread;
 
+pub use self::hex::{decode_hex, encode_hex};
 pub use change::{
     Change, ChangeBody, CredentialRecord, CredentialSecret, Frame, FrameKey, FrameOpenError,
     PushEnvelope, SignedFrame, TenantRecord, TenantStatus,
@@ -78,7 +79,6 @@ pub use cluster_level::ClusterLevel;
 pub use cluster_request::ClusterRequest;
 pub use encoded_change::{ChangeBatch, EncodedBody, FrameUse, divide_into_frames};
 pub use event_cursor::{EventCursor, EventCursorError};
-pub use hex::{decode_hex, encode_hex};
 pub use history::{ChangeId, ConfigReport, HistoryPoint, Revision, TimelineId};
 pub use ids::{
     ApiKeyId, AttemptId, BackupId, ClusterId, CredentialId, IdParseError, Incarnation, LinkId,

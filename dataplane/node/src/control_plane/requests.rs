@@ -44,6 +44,8 @@ enum PollError {
     Http(#[from] reqwest::Error),
     #[error("control plane answered {0}")]
     Status(StatusCode),
+    #[error("control plane has not answered within {SILENCE_MAX:?}")]
+    Silent,
     #[error("the requests are not signed, or belong to another poll")]
     NotOurs,
     #[error("the requests cannot be read: {0}")]
@@ -113,11 +115,8 @@ impl<H: RequestHandler> RequestPoller<H> {
         let sent = self
             .control_plane
             .post_signed("/internal/v1/questions", &poll, POLL_TIMEOUT);
-        // No pause follows, because another control plane may have requests for this node.
-        let Ok(response) = tokio::time::timeout(SILENCE_MAX, sent).await else {
-            return Ok(Vec::new());
-        };
-        let mut response = response?;
+        let response = tokio::time::timeout(SILENCE_MAX, sent).await;
+        let mut response = response.map_err(|_elapsed| PollError::Silent)??;
         if response.status() != StatusCode::OK {
             return Err(PollError::Status(response.status()));
         }
@@ -194,7 +193,7 @@ mod tests {
             handler: CountingHandler(Arc::default()),
         };
         let began = tokio::time::Instant::now();
-        assert!(poller.poll().await.unwrap().is_empty());
+        assert!(matches!(poller.poll().await, Err(PollError::Silent)));
         assert_eq!(began.elapsed().as_secs(), 4);
     }
 
