@@ -73,10 +73,10 @@ pub struct CredentialRecord {
     /// Client certificates that are accepted: at most [`CredentialRecord::CERTIFICATES_MAX`].
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub certificates: Vec<CertificateFingerprint>,
-    /// An [integration](crate::integration) manages it. Nodes below level 5 refuse such a record.
+    /// An [integration](crate::integration) manages it.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub integration: bool,
-    /// What `{label.NAME}` stands for. Needs [`ClusterLevel::POLICY_VARIABLES`](crate::ClusterLevel::POLICY_VARIABLES).
+    /// What `{label.NAME}` stands for.
     #[serde(default, skip_serializing_if = "NamedValues::is_empty")]
     pub labels: NamedValues,
 }

@@ -1,5 +1,5 @@
 //! Requests to nodes that help to find out why a message did not arrive: the inspection of a client, the preview of a policy,
-//! and traces. Nodes below level 4 do not know them. Sorted lists, activity and losses need level 5.
+//! and traces.
 //!
 //! Nodes report facts. The control plane judges them.
 

@@ -1,6 +1,4 @@
 //! Requests of the control plane about a tenant's event log, its clients' presence and its event webhooks.
-//!
-//! Nodes below level 4 know none of them.
 
 use std::collections::BTreeMap;
 use std::net::IpAddr;
@@ -55,8 +53,7 @@ pub enum EventRequest {
     },
     /// Add this event to the log, or give it to the webhooks if the log is off: [`EventResponse::Done`].
     ReportSpend(SpendReached),
-    /// The same for an event about an integration. Below [`crate::ClusterLevel::INTEGRATION_EVENTS`]:
-    /// [`EventResponse::UpgradeNeeded`].
+    /// The same for an event about an integration.
     ReportIntegration {
         /// The event.
         alert: Alert,
@@ -195,8 +192,6 @@ pub enum EventResponse {
     EventsGone,
     /// The tenant has no log.
     LogOff,
-    /// The cluster's level does not allow a log yet.
-    UpgradeNeeded,
     /// A kind that this version does not know.
     #[serde(other)]
     Unknown,
@@ -397,7 +392,6 @@ mod tests {
             r#""done""#,
             r#""events_gone""#,
             r#""log_off""#,
-            r#""upgrade_needed""#,
         ] {
             let golden = format!(r#"{{"kind":"events","response":{{"kind":{response}}}}}"#);
             let read: NodeResponse = serde_json::from_str(&golden).unwrap();

@@ -67,8 +67,7 @@ pub enum NodeRequestKind {
         /// How many.
         limit: u32,
     },
-    /// The same as [`Self::Clients`], but only those that match a filter. It is a kind of its own, because a node below
-    /// level 4 would ignore the filter.
+    /// The same as [`Self::Clients`], but only those that match a filter.
     FindClients {
         /// Only those after this client identifier, in the order of [`client_order`].
         after: Option<String>,
@@ -77,8 +76,7 @@ pub enum NodeRequestKind {
         /// Which ones.
         filter: ClientFilter,
     },
-    /// Which of these credentials have a connection to the node: [`NodeResponse::ConnectedCredentials`]. Nodes below
-    /// level 4 do not know it.
+    /// Which of these credentials have a connection to the node: [`NodeResponse::ConnectedCredentials`].
     ConnectedCredentials {
         /// At most [`NodeRequestKind::CREDENTIALS_MAX`].
         credentials: Vec<CredentialId>,
@@ -99,7 +97,7 @@ pub enum NodeRequestKind {
     /// Whether the node serves the tenant now: [`NodeResponse::Done`] or [`NodeResponse::Absent`].
     Serves,
     /// Whether the node has a replica of the tenant's sessions, and so of its event log. The responses are those of
-    /// [`Self::Serves`]. Nodes below level 4 do not know it.
+    /// [`Self::Serves`].
     KeepsSessions,
     /// Publish messages with all rights in the tenant: [`NodeResponse::Published`].
     Publish(PublishRequest),
@@ -114,15 +112,15 @@ pub enum NodeRequestKind {
         /// Which one.
         integration: ObjectId,
     },
-    /// The same for several integrations: [`NodeResponse::Backlogs`]. Nodes below level 6 do not know it.
+    /// The same for several integrations: [`NodeResponse::Backlogs`].
     Backlogs {
         /// At most [`NodeRequestKind::INTEGRATIONS_MAX`].
         integrations: Vec<ObjectId>,
     },
     /// What waits in all queues of the tenant: [`NodeResponse::Undelivered`], or [`NodeResponse::Absent`] if the node does not
-    /// serve the tenant. One node's response is complete. Nodes below level 6 do not know it.
+    /// serve the tenant. One node's response is complete.
     Undelivered,
-    /// Subscribe the first consumer of an integration as its worker would: [`NodeResponse::Done`]. Nodes below level 6 do not know it.
+    /// Subscribe the first consumer of an integration as its worker would: [`NodeResponse::Done`].
     SubscribeIntegration(ConsumerFilters),
     /// A request for the cluster: [`NodeResponse::Cluster`], [`NodeResponse::Refused`], or [`NodeResponse::Absent`] if the node is alone.
     Cluster {

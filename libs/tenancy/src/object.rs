@@ -85,7 +85,7 @@ pub struct TokenIssuer {
     /// The claim with the statements of a policy. The device may do what both policies allow.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub policy_claim: Option<String>,
-    /// The claims that `{claim.NAME}` can name. A connection keeps only these. Needs [`crate::ClusterLevel::POLICY_VARIABLES`].
+    /// The claims that `{claim.NAME}` can name. A connection keeps only these.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub variable_claims: Vec<String>,
     /// What its devices may do.

@@ -68,7 +68,7 @@ pub enum StoredRequest {
         /// How many at most.
         limit: u32,
     },
-    /// Tell the next queues that are not empty: [`StoredResponse::Queues`] or [`StoredResponse::UpgradeNeeded`].
+    /// Tell the next queues that are not empty: [`StoredResponse::Queues`].
     ListQueues {
         /// The `next` of the page before.
         after: Option<String>,
@@ -76,8 +76,7 @@ pub enum StoredRequest {
         limit: u32,
     },
     /// Tell the next messages in any queue, each with up to [`PAYLOAD_PART_BYTES_MAX`] of its payload:
-    /// [`StoredResponse::QueueEntries`], [`StoredResponse::NoSession`] or [`StoredResponse::UpgradeNeeded`]. It is a kind of its
-    /// own, because a node below level 6 would ignore an offset in [`Self::ListQueue`], and respond with other bytes.
+    /// [`StoredResponse::QueueEntries`] or [`StoredResponse::NoSession`].
     ReadQueue {
         /// Which one.
         queue: QueueName,
@@ -88,8 +87,8 @@ pub enum StoredRequest {
         /// The first byte of each payload that is wanted.
         offset: u32,
     },
-    /// Drop up to [`REMOVED_MAX`] of the oldest messages in a client's queue: [`StoredResponse::Dropped`],
-    /// [`StoredResponse::NoSession`] or [`StoredResponse::UpgradeNeeded`].
+    /// Drop up to [`REMOVED_MAX`] of the oldest messages in a client's queue: [`StoredResponse::Dropped`] or
+    /// [`StoredResponse::NoSession`].
     DropQueued {
         /// The client.
         client_id: String,
@@ -167,8 +166,6 @@ pub enum StoredResponse {
     Receivers(NodeReceivers),
     /// The client has no stored session.
     NoSession,
-    /// The level of the cluster is too low.
-    UpgradeNeeded,
     /// A kind that this version does not know.
     #[serde(other)]
     Unknown,
@@ -389,7 +386,6 @@ mod tests {
                 r#"{{"kind":"receivers","persistent":{list},"transient":{list},"groups":1,"is_complete":true}}"#
             ),
             r#"{"kind":"no_session"}"#,
-            r#"{"kind":"upgrade_needed"}"#,
         ] {
             let text = format!(r#"{{"kind":"stored","response":{response}}}"#);
             let read: NodeResponse = serde_json::from_str(&text).unwrap();

@@ -76,7 +76,7 @@ fn refuse_unless_served(response: &EventResponse) -> Result<(), ApiError> {
         | EventResponse::WebhookStatus(_)
         | EventResponse::Attempt(_)
         | EventResponse::Done => return Ok(()),
-        EventResponse::UpgradeNeeded | EventResponse::Unknown => (
+        EventResponse::Unknown => (
             ErrorCode::UpgradeNeeded,
             "this request about events is not available until the operator has finished upgrading the cluster",
         ),

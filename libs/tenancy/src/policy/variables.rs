@@ -195,7 +195,7 @@ impl Policy {
 }
 
 impl Statements {
-    /// Whether they have a label or claim. Nodes below [`crate::ClusterLevel::POLICY_VARIABLES`] refuse such statements.
+    /// Whether they have a label or claim.
     pub fn has_variables(&self) -> bool {
         self.0.iter().any(|one| one.variables().next().is_some())
     }
