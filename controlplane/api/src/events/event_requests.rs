@@ -62,24 +62,17 @@ impl App {
 }
 
 fn refuse_unless_served(response: &EventResponse) -> Result<(), ApiError> {
-    let (code, detail) = match response {
-        EventResponse::LogOff => (
-            ErrorCode::EventLogOff,
-            "the event log is disabled for this tenant: its setting `event_log` is `off`",
-        ),
-        EventResponse::EventsGone => (
-            ErrorCode::EventsGone,
-            "this position is outside the event log; without `after` and `from_time`, all that the log has is sent again",
-        ),
-        EventResponse::Events(_)
-        | EventResponse::Presence(_)
-        | EventResponse::WebhookStatus(_)
-        | EventResponse::Attempt(_)
-        | EventResponse::Done => return Ok(()),
-        EventResponse::UpgradeNeeded | EventResponse::Unknown => (
-            ErrorCode::UpgradeNeeded,
-            "this request about events is not available until the operator has finished upgrading the cluster",
-        ),
+    let (code, detail) = if *response == EventResponse::LogOff {
+        let detail = "the event log is disabled for this tenant: its setting `event_log` is `off`";
+        (ErrorCode::EventLogOff, detail)
+    } else if *response == EventResponse::EventsGone {
+        let detail = "this position is outside the event log; without `after` and `from_time`, all that the log has is sent again";
+        (ErrorCode::EventsGone, detail)
+    } else if *response == EventResponse::Unknown {
+        let detail = "this request about events is not available until the operator has finished upgrading the cluster";
+        (ErrorCode::UpgradeNeeded, detail)
+    } else {
+        return Ok(());
     };
     Err(ApiError::new(code, detail))
 }

@@ -1,9 +1,7 @@
 //! Bans.
 
 use serde_json::{Value, json};
-use tessera_tenancy::ClusterLevel;
 
-use crate::clients::be_live;
 use crate::rig::{Call, Rig};
 
 const BANS: &str = "/v1/tenants/acme/bans";

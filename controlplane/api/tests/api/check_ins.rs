@@ -12,7 +12,6 @@ use tessera_tenancy::{
 };
 
 use crate::clients::be_live;
-use crate::integrations;
 use crate::pruning::store;
 use crate::push::Node;
 use crate::rig::Rig;

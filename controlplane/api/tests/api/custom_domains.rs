@@ -1,10 +1,8 @@
 //! Host names of customers.
 
 use serde_json::{Value, json};
-use tessera_tenancy::ClusterLevel;
 
 use crate::billing::restores::{back_up, restore};
-use crate::clients::be_live;
 use crate::rig::Rig;
 
 const OF_ACME: &str = "/v1/tenants/acme/domains/main";

@@ -13,7 +13,7 @@ use tessera_tenancy::event_request::{
 use tessera_tenancy::object::DROPPED_EVENT_TYPE;
 use tessera_tenancy::{EventCursor, NodeRequest, NodeRequestKind, NodeResponse, TenantId};
 
-use crate::clients::{AnsweringNode, be_live};
+use crate::clients::AnsweringNode;
 use crate::rig::Rig;
 use crate::streams::TestStream;
 

@@ -12,12 +12,11 @@ use tessera_api_types::worker::DeadLetterNote;
 use tessera_tenancy::integration::{self, Backlog};
 use tessera_tenancy::stored::{StoredRequest, StoredResponse};
 use tessera_tenancy::{
-    ChangeBody, ClusterLevel, CredentialId, CredentialRecord, NodeRequest, NodeRequestKind,
-    NodeResponse,
+    ChangeBody, CredentialId, CredentialRecord, NodeRequest, NodeRequestKind, NodeResponse,
 };
 
 use self::mock_worker::MockWorker;
-use crate::clients::{AnsweringNode, answer_from, be_live, connected};
+use crate::clients::{AnsweringNode, answer_from, connected};
 use crate::push::Node;
 use crate::rig::{Call, Rig};
 

@@ -2,7 +2,6 @@
 
 use serde_json::{Value, json};
 
-use crate::push::{Node, report_with};
 use crate::rig::Rig;
 
 const PATH: &str = "/v1/tenants/acme/token-issuers/main";

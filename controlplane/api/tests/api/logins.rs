@@ -12,7 +12,7 @@ use tessera_tenancy::{
     TenantId,
 };
 
-use crate::push::{Node, report_with};
+use crate::push::Node;
 use crate::rig::{Rig, TestResponse};
 
 const PATH: &str = "/v1/tenants/acme/credentials";

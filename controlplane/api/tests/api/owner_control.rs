@@ -6,12 +6,12 @@ use std::sync::atomic::{AtomicU64, Ordering};
 use reqwest::Method;
 use serde_json::{Value, json};
 use tessera_tenancy::{
-    ChangeBody, ClusterLevel, LimitCode, NodeRequestKind, NodeResponse, Report, ReportedRefusal,
-    TenantRecord, TenantStatus,
+    ChangeBody, LimitCode, NodeRequestKind, NodeResponse, Report, ReportedRefusal, TenantRecord,
+    TenantStatus,
 };
 
 use crate::billing::restores::{back_up, restore};
-use crate::clients::{AnsweringNode, be_live};
+use crate::clients::AnsweringNode;
 use crate::conversions::convert;
 use crate::deletions::report;
 use crate::postgres::wait_until;

@@ -7,9 +7,9 @@ use tessera_api_types::worker::DeadLetterNote;
 use tessera_tenancy::integration::{dead_letter_client_id, share_group};
 use tessera_tenancy::queues::{QueueName, QueueSummary};
 use tessera_tenancy::stored::{QueueEntry, StoredRequest, StoredResponse};
-use tessera_tenancy::{ClusterLevel, NodeRequest, NodeRequestKind, NodeResponse, ObjectId};
+use tessera_tenancy::{NodeRequest, NodeRequestKind, NodeResponse, ObjectId};
 
-use crate::clients::{AnsweringNode, be_live};
+use crate::clients::AnsweringNode;
 use crate::integrations::body;
 use crate::rig::Rig;
 use crate::stored::excerpt;

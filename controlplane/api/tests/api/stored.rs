@@ -9,7 +9,7 @@ use tessera_tenancy::stored::{
 };
 use tessera_tenancy::{NodeRequest, NodeRequestKind, NodeResponse, PublishOutcome};
 
-use crate::clients::{AnsweringNode, answer_from, be_live, connected, offline};
+use crate::clients::{AnsweringNode, answer_from, connected, offline};
 use crate::rig::Rig;
 
 const T: &str = "/v1/tenants/acme";

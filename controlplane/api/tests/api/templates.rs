@@ -8,9 +8,7 @@ use reqwest::Method;
 use serde_json::{Value, json};
 use tessera_api_types::BACKEND_SCOPES;
 use tessera_domain::{MemberRole, Role, Scope, Scopes};
-use tessera_tenancy::ClusterLevel;
 
-use crate::clients::be_live;
 use crate::integrations::body;
 use crate::integrations::mock_worker::MockWorker;
 use crate::postgres::wait_until;

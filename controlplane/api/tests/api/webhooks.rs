@@ -1,6 +1,5 @@
 //! What is special about webhooks: rotating their secrets, headers, formats, and the types of events.
 
-use reqwest::Method;
 use serde_json::{Value, json};
 use tessera_tenancy::ChangeBody;
 use tessera_tenancy::object::{EVENT_TYPES, WebhookSecret};
