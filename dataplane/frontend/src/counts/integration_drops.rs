@@ -28,13 +28,6 @@ impl IntegrationDrops {
         *count = count.saturating_add(more);
     }
 
-    /// What an integration has here, for all partitions together.
-    pub(crate) fn of(&self, tenant: TenantId, integration: ObjectId) -> u64 {
-        let unstored = self.unstored.lock();
-        let count_in = |partition| unstored.get(&(partition, integration));
-        tenant.partitions().filter_map(count_in).sum()
-    }
-
     /// Waits until there are counts. For one waiter.
     pub(crate) async fn until_any(&self) {
         while self.unstored.lock().is_empty() {

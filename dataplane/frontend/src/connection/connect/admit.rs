@@ -12,7 +12,6 @@ use tessera_tenancy::{LimitCode, PrincipalId, is_http_client};
 
 use super::Connecting;
 use crate::connection::session::completions::detail_of;
-use crate::state::FrontendState;
 use crate::tenant::Tenant;
 use crate::tenant::connection_limits::{for_integration, is_allowed};
 

@@ -204,7 +204,7 @@ impl Walk<'_> {
             sent_at_ms: publication.expires_at.map(|_| state.environment.now_ms()),
             writer: publication.writer,
             bounds: retain_bounds(&tenant.limits),
-            origin: (publication.origin.as_ref()).map(|origin| origin_for_retain(origin)),
+            origin: publication.origin.as_ref().map(origin_for_retain),
         };
         let size = Size {
             parts: 1,
