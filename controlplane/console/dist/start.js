@@ -138,7 +138,8 @@ MqttClient client(transport);
 
 void printCommand(int) {
   Serial.print("received: ");
-  while (client.available()) Serial.write(client.read());
+  // If the connection breaks within a message, read() fails although available() stays above 0.
+  for (int next; client.available() && (next = client.read()) >= 0;) Serial.write(next);
   Serial.println();
 }
 

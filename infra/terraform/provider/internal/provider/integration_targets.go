@@ -239,7 +239,7 @@ func (planned targets) request(ctx context.Context, secrets targetSecrets) (resu
 		result.Kafka = &tessera.KafkaTarget{
 			Brokers: t.Brokers, Topic: t.Topic, Username: t.Username, TLS: t.TLS, CACertificate: t.CACertificate,
 			SASLMechanism: tessera.SASLMechanism(t.SASLMechanism.ValueString()), Password: secrets.text(ctx, "kafka", "password_wo"),
-			VerifyCAOnly: nilIfZero(t.VerifyCAOnly), ClientCertificate: t.ClientCertificate, ClientKey: secrets.text(ctx, "kafka", "client_key_wo"),
+			VerifyCAOnly: nilIfZero(t.VerifyCAOnly), ClientCertificate: t.ClientCertificate, ClientKey: secrets.given(ctx, "kafka", "client_key_wo"),
 		}
 	}
 	if t := planned.MQTT; t != nil {
@@ -261,8 +261,14 @@ type targetSecrets struct {
 	areManaged bool
 }
 
-func (s targetSecrets) text(ctx context.Context, kind, name string) (secret *tessera.Secret) {
+// given never asks for a removal. The API removes a key with its certificate.
+func (s targetSecrets) given(ctx context.Context, kind, name string) (secret *tessera.Secret) {
 	s.op.diagnostics.Append(s.op.config.GetAttribute(ctx, s.owner.AtName(kind).AtName(name), &secret)...)
+	return secret
+}
+
+func (s targetSecrets) text(ctx context.Context, kind, name string) *tessera.Secret {
+	secret := s.given(ctx, kind, name)
 	if secret == nil && s.areManaged {
 		return new(tessera.Secret)
 	}
