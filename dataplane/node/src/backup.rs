@@ -38,7 +38,6 @@ use tokio::time::Instant;
 use tokio_util::sync::CancellationToken;
 
 pub(crate) use self::load::add_next_routes;
-use crate::cluster::OperatorRequests;
 
 use check::{Check, Contents};
 use error::BackupError;
@@ -71,8 +70,6 @@ pub(crate) struct BackupParts {
     pub(crate) stores: Stores,
     pub(crate) time: Environment,
     pub(crate) server_keys: Vec<Checksum>,
-    /// `None`: the node is alone.
-    pub(crate) operator_requests: Option<Arc<OperatorRequests>>,
 }
 
 /// The jobs of backups and restores that run on this node, and their files.

@@ -505,7 +505,6 @@ impl Node {
             stores: self.stores.clone(),
             time: Environment::of(&self.clock),
             server_keys: options.server_key.fingerprints(),
-            operator_requests: operator_requests.clone(),
         };
         let backups = Backups::new(&options.data_dir, parts);
         tasks.spawn_until_stop(Arc::clone(&backups).keep_tidy());

@@ -1,7 +1,6 @@
 //! Many tenants make no statement longer, and delay no change.
 
 use futures_util::future::join_all;
-use serde_json::json;
 use sqlx::Executor as _;
 use tessera_store::Tx;
 use tessera_tenancy::{Frame, Meters, Revision};

@@ -141,7 +141,7 @@ async fn acknowledgements_are_taken_so_that_commands_go_on_arriving() {
         gateway.subscribe("command", Qos::ExactlyOnce).await;
         send(&mut gateway, 0..200, 1).await;
         for qos in [Qos::AtLeastOnce, Qos::ExactlyOnce].repeat(3) {
-            let command = crate::client::message("command", "open", qos);
+            let command = message("command", "open", qos);
             backend.publish_message(command).await;
         }
         timeout(3 * SECOND, gateway.receive_all(6)).await.unwrap();

@@ -70,11 +70,6 @@ pub(crate) struct OperatorRequests {
 }
 
 impl OperatorRequests {
-    /// The level of the cluster, as far as this node knows.
-    pub(crate) fn level(&self) -> ClusterLevel {
-        super::layout::level_of(&self.membership.members().borrow())
-    }
-
     /// See [`Layout::is_out_of_reach`](tessera_shard::Layout::is_out_of_reach).
     pub(crate) fn is_out_of_reach(&self, tenant: TenantId) -> bool {
         self.serving.view.layout().is_out_of_reach(tenant)

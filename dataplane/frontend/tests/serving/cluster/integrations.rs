@@ -2,11 +2,10 @@
 
 use std::collections::BTreeSet;
 
-use tessera_mqtt::{Qos, ReasonCode};
-use tessera_tenancy::integration::Backlog;
+use tessera_mqtt::Qos;
 use tessera_tenancy::{LimitCode, LimitValues, NodeRequestKind, NodeResponse};
 
-use super::nodes::{Cluster, EPHEMERAL, NODES, contains};
+use super::nodes::{Cluster, EPHEMERAL, contains};
 use crate::client::{Hello, message};
 use crate::harness::{ACME, WIDE, free_but, set_tenant, tenant_id};
 use crate::integrations::{

@@ -74,7 +74,7 @@ fn reports_of(answering: &[u64], change: fn(&mut Vec<ReplicaReport>)) -> Reports
         for (first, end) in [("", "80"), ("80", "")] {
             let mut one = report(NodeId(1), 1, 1).replicas.remove(0);
             (one.range.id, one.range.store) = (format!("{store}{first}"), store.to_string());
-            (one.range.first_key, one.end_key) = (first.to_owned(), Some(end.to_owned()));
+            (one.range.first_key, one.end_key) = (first.to_owned(), end.to_owned());
             replicas.push(one);
         }
     }
@@ -108,7 +108,7 @@ fn a_permanent_member_is_not_dispensable_while_any_range_may_have_it() {
         |all| all[3].range.voters.push("4".to_owned()),
         |all| all[3].range.learners.push("4".to_owned()),
         |all| all[3].range.leader = None,
-        |all| all[3].end_key = None,
+        |all| all[3].end_key = "01".to_owned(),
         |all| drop(all.remove(0)),
         |all| all.truncate(5),
         |all| all.truncate(4),
