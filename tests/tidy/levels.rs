@@ -28,7 +28,7 @@ fn the_product_asks_for_a_level_only_by_the_name_of_a_format() {
     let mut faults = Vec::new();
     for path in files(".rs").filter(|path| path.contains("/src/") && !path.contains("tests")) {
         let text = read(path);
-        let code = text.split("#[cfg(test)]\nmod tests {").next().unwrap();
+        let code = text.split("mod tests {").next().unwrap();
         for (number, line) in (1..).zip(code.lines()) {
             let mut rests = line.split("ClusterLevel(").skip(1);
             if rests.any(|rest| rest.starts_with(|first: char| first.is_ascii_digit()))

@@ -15,7 +15,7 @@
 //! - `connection` is the task that serves one device.
 //! - `publish` finds the receivers of a message and hands it to them. It also publishes wills and `$SYS` topics.
 //! - `outbox` holds the messages that wait for one client.
-//! - `tenant` holds what this node keeps in memory for each tenant.
+//! - `tenant` holds what this node keeps in memory for each tenant, and `store_bounds` says how much the stores may hold for it.
 //! - `fairness` keeps busy connections and tenants from delaying quiet ones.
 //!
 //! Other nodes:
@@ -75,6 +75,7 @@ mod outbox;
 mod peers;
 mod publish;
 mod state;
+mod store_bounds;
 mod stream;
 mod tenant;
 mod usage;

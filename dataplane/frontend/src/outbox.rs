@@ -11,7 +11,7 @@
 //! - `phase` opens, ends and closes a connection, and `end_reason` lists why the server ends one. `ids` names connections.
 //! - `wake` wakes the task, and `burst` defers that while a publisher has more messages. `signs` can be read without the lock.
 //! - `bounds` says how much may wait, and `held` keeps the messages that do not fit. `memory` counts what waits for the
-//!   tenant's limit, and `pace` limits how fast it is sent.
+//!   tenant's limit, and `pace` limits how fast it is sent. `full` names the bound that has refused a message.
 //! - `filter` withholds messages that the client's policy does not allow.
 //! - `replay` and `live_topics` keep a retained message from following a newer live one. `wills` keeps a will from coming
 //!   twice.
@@ -25,6 +25,7 @@ mod burst;
 mod deliver;
 mod end_reason;
 mod filter;
+pub(crate) mod full;
 mod held;
 mod ids;
 mod integration;

@@ -1,10 +1,9 @@
 //! Delivers a published message to its receivers.
 //!
 //! `targets` finds the receivers, and `route` hands the message to them. `will`, `system_topics` and `event_topics`
-//! publish the messages that the server itself sends. `full` says which bound has refused a message.
+//! publish the messages that the server itself sends.
 
 pub(crate) mod event_topics;
-pub(crate) mod full;
 pub(crate) mod interleaving;
 pub(crate) mod route;
 pub(crate) mod system_topics;

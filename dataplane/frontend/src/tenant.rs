@@ -2,7 +2,6 @@
 //!
 //! - `local` holds the subscriptions of transient sessions, and `node_routes` records which of them the other nodes know.
 //! - `connection_limits` holds the limits that a new connection is promised in its CONNACK.
-//! - `store_bounds` says how much the stores may hold for the tenant.
 //! - `store_batch` collects the messages of one read into one command for a store. `store_future` is what their
 //!   acknowledgements wait for, and `future_slot` lets them begin to wait before the command is submitted.
 //! - `retained_in_flight` tracks retained messages until they are stored, so that new subscribers miss none.
@@ -26,7 +25,6 @@ pub(crate) mod response_locks;
 pub(crate) mod retained_in_flight;
 pub(crate) mod rng;
 pub(crate) mod store_batch;
-pub(crate) mod store_bounds;
 pub(crate) mod store_future;
 
 use std::collections::BTreeMap;

@@ -192,7 +192,7 @@ async fn a_user_name_may_be_given_in_the_query() {
 }
 
 #[tokio::test]
-async fn labels_are_merged_and_nodes_are_not_told_of_them() {
+async fn labels_are_merged_and_nodes_are_told_of_each_change() {
     let rig = Rig::start().await;
     rig.tenant("acme").await;
     let body = json!({"username": "pump", "labels": {"site": "north", "model": "x1"}});
@@ -200,6 +200,7 @@ async fn labels_are_merged_and_nodes_are_not_told_of_them() {
     assert_eq!(created.json()["labels"], body["labels"]);
     let (path, mut etag) = (format!("{PATH}/pump"), created.header("etag").to_owned());
     let merged = json!({"site": "north", "stage": "live"});
+    let mut told = created.field("/config_revision");
     for (patch, expected, is_change) in [
         (
             json!({"labels": {"model": null, "stage": "live"}}),
@@ -213,10 +214,8 @@ async fn labels_are_merged_and_nodes_are_not_told_of_them() {
         let changed = rig.patch(&path, &patch).expect(200).await;
         assert_eq!(&changed.json()["labels"], expected, "{patch}");
         assert_eq!(changed.header("etag") != etag, is_change, "{patch}");
-        assert_eq!(
-            changed.field("/config_revision"),
-            created.field("/config_revision")
-        );
+        let former = std::mem::replace(&mut told, changed.field("/config_revision"));
+        assert_eq!(told != former, is_change, "{patch}");
         changed.header("etag").clone_into(&mut etag);
     }
 

@@ -82,7 +82,10 @@ async fn what_a_newer_version_set_is_kept_and_told_and_does_no_harm() {
     assert_eq!(stored(&rig, "settings").await, kept);
     let (_, entries) = Node::open(&rig, 7, None, 0).await.snapshot().await;
     let told = serde_json::to_value(record(entries[0].body.clone())).unwrap();
-    assert_eq!(told["settings"], kept);
+    let mut with_new_defaults = kept;
+    with_new_defaults["over_rate"] = "wait".into();
+    with_new_defaults["integration_qos0"] = "queue".into();
+    assert_eq!(told["settings"], with_new_defaults);
     let limits = json!({
         "connections": 200, "publishes_per_second": 100, "rooms": 7, "doors": 20,
     });

@@ -201,6 +201,24 @@ fn follow_defaults(tenant: &mut Value) {
     }
 }
 
+/// Before 0.5.0, nodes did not get the labels of credentials. A job pushes them, which gives those a new revision.
+fn push_labels(answers: &mut Value) {
+    let answers = answers.as_object_mut().unwrap().iter_mut();
+    for (_, list) in answers.filter(|(path, _)| path.ends_with("/credentials")) {
+        for credential in list["data"].as_array_mut().unwrap() {
+            if credential["labels"]
+                .as_object()
+                .is_some_and(|labels| !labels.is_empty())
+            {
+                credential
+                    .as_object_mut()
+                    .unwrap()
+                    .remove("config_revision");
+            }
+        }
+    }
+}
+
 /// Like [`start_on_recorded`]. Compares all recorded answers with those of today.
 async fn start_and_compare(release: &str) -> (Rig, Value) {
     let (rig, secrets) = start_on_recorded(release).await;
@@ -213,6 +231,9 @@ async fn start_and_compare(release: &str) -> (Rig, Value) {
     let mut answers: Value = serde_json::from_str(&answers).unwrap();
     let tenants = answers["/v1/tenants"]["data"].as_array_mut().unwrap();
     tenants.iter_mut().for_each(follow_defaults);
+    if ["911f9e46", "d0131bd2"].contains(&release) {
+        push_labels(&mut answers);
+    }
     for (path, released) in answers.as_object().unwrap() {
         let now = rig.get(path).expect(200).await.json();
         assert!(

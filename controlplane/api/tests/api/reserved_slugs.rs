@@ -139,7 +139,7 @@ async fn the_last_owner_counts_also_for_a_restore_and_an_adoption() {
             .expect(201)
             .await
             .field("/settings/over_rate"),
-        "refuse"
+        "wait"
     );
     rig.delete("/v1/tenants/found").expect(204).await;
     assert_reserved(create(&rig, &corp, "found")).await;

@@ -30,9 +30,9 @@ use crate::publish::route::{
     BURST_RECEIVERS_MIN, ClientTerms, FanOut, Publication, Routed, Transient,
 };
 use crate::publish::targets::{Origin, Targets};
+use crate::store_bounds::can_ever_queue;
 use crate::tenant::retained_in_flight::RetainedPublish;
 use crate::tenant::store_batch::STORE_TIMEOUT;
-use crate::tenant::store_bounds::can_ever_queue;
 
 /// A blocked publish is tried again after as long as it has waited already, within these bounds.
 const BLOCKED_PAUSE_MIN: Duration = Duration::from_millis(1);

@@ -24,8 +24,8 @@ use super::{Outbox, State};
 use crate::metrics::DropReason;
 use crate::outbox::bounds::QUEUE_MESSAGES_MAX;
 use crate::outbox::buffers;
-use crate::publish::full::Full;
-use crate::tenant::store_bounds::overflow_policy;
+use crate::outbox::full::Full;
+use crate::store_bounds::overflow_policy;
 
 /// How long a client may take no messages before some are dropped.
 const STALL_MAX: Duration = Duration::from_secs(1);

@@ -13,8 +13,8 @@ use tokio::sync::oneshot;
 use tokio::task::coop::unconstrained;
 
 use super::wire::{HeldReport, ItemId, WireFull};
+use crate::outbox::full::Full;
 use crate::outbox::{HeldCopies, HeldOutcome};
-use crate::publish::full::Full;
 
 /// Settled messages of one report. It is more than a batch can bring.
 const SETTLED_MAX: usize = 2_048;

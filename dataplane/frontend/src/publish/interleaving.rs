@@ -10,7 +10,7 @@ use tessera_mqtt::{Message, Qos, TopicName};
 use tessera_tenancy::LimitCode;
 
 use super::targets::Targets;
-use crate::tenant::store_bounds::STORED_BYTES_MIN;
+use crate::store_bounds::STORED_BYTES_MIN;
 
 /// Messages that are interleaved, at most. More would save little.
 const MESSAGES_MAX: u64 = 8;

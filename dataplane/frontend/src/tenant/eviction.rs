@@ -18,7 +18,7 @@ use crate::clock::Environment;
 use crate::counts::TenantCounts;
 use crate::diagnostics::Affected;
 use crate::metrics::DropReason;
-use crate::tenant::store_bounds::inbox_bounds;
+use crate::store_bounds::inbox_bounds;
 
 /// The limit may be overdrawn by one part in this many. That is 50 seconds or more of what a built-in plan may store.
 const OVERDRAFT_PARTS: u64 = 8;

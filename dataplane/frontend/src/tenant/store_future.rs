@@ -13,8 +13,8 @@ use tessera_shard::ProposeError;
 use tessera_store_base::try_each_finished;
 use tokio::sync::oneshot;
 
+use crate::outbox::full::Full;
 use crate::peers::PeerStreamError;
-use crate::publish::full::Full;
 use crate::tenant::store_batch::{Added, STORE_TIMEOUT};
 
 /// Why a message was not stored for all receivers. Clients do not send a refused message again, so each cause must be of

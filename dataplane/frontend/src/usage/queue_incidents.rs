@@ -14,7 +14,7 @@ use crate::counts::TenantCounts;
 use crate::diagnostics::Affected;
 use crate::metrics::DropReason;
 use crate::state::FrontendState;
-use crate::tenant::store_bounds::limit_of;
+use crate::store_bounds::limit_of;
 
 /// A queue can become nearly full again and again. It is named at most once in this time.
 const WARNING_PAUSE: Duration = Duration::from_secs(60);

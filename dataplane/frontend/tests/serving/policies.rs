@@ -170,14 +170,17 @@ async fn a_reader_that_may_not_keep_a_subscription_hears_nothing_more_and_is_lef
         reader.drain().await;
         assert!(reader.subscribe("a/#", QOS1).await[0].is_failure());
         assert_eq!(reader.subscribe("b", QOS1).await, [ReasonCode::GrantedQos1]);
-        for topic in ["a/x", "b"] {
+        for topic in ["a/y", "a/x", "b"] {
             service.publish_acknowledged(topic, topic).await;
         }
-        assert_eq!(
-            reader.receive_payload().await,
-            "b",
-            "what it may not keep is gone"
-        );
+        if !hello.clean {
+            assert_eq!(
+                reader.receive_payload().await,
+                "a/x",
+                "its session keeps it"
+            );
+        }
+        assert_eq!(reader.receive_payload().await, "b");
         harness.stop().await;
     }
 }

@@ -120,7 +120,8 @@ mod tests {
     #[test]
     fn it_names_the_members_of_its_ranges_also_if_they_are_down_and_whoever_has_its_devices() {
         let range = json!({"id": "1", "store": "inbox", "first_key": "", "voters": ["1", "2"], "learners": [], "is_placed": true});
-        let replica = json!({"range": range, "term": 1, "committed": 1, "applied": 1});
+        let replica =
+            json!({"range": range, "end_key": "", "term": 1, "committed": 1, "applied": 1});
         let voter = TenantReport {
             replicas: vec![serde_json::from_value(replica).unwrap()],
             ..TenantReport::default()

@@ -20,6 +20,7 @@ mod remote;
 mod shares;
 mod subscriptions;
 mod takeover;
+mod tenant_facts;
 mod upkeep;
 mod wills;
 
@@ -73,7 +74,8 @@ pub use integrations::Integrations;
 pub use lock_out::LockOuts;
 pub use queues::{Dropped, Queues};
 pub use shares::Shares;
-pub use upkeep::{TenantFacts, Upkeep};
+pub use tenant_facts::TenantFacts;
+pub use upkeep::Upkeep;
 pub use wills::Wills;
 
 /// How old the principal of a session may be on a node without a replica. It changes only with a new session.

@@ -18,8 +18,8 @@ use crate::outbox::EndReason;
 use crate::outbox::bounds::MEMORY_STEP_BYTES;
 use crate::publish::system_topics::send_current_values;
 use crate::state::FrontendState;
+use crate::store_bounds::is_far_from_full;
 use crate::tenant::publisher_rights::RightsUnreadable;
-use crate::tenant::store_bounds::is_far_from_full;
 
 /// Bytes of one fetch from the inbox.
 const FETCH_BYTES_MAX: usize = 256 * 1024;

@@ -29,9 +29,9 @@ use crate::connection::{End, Serving, Session};
 use crate::metrics::DropReason;
 use crate::outbox::{EndReason, HeldMessage, Position};
 use crate::state::FrontendState;
+use crate::store_bounds::{limit_of, queue_bounds};
 use crate::tenant::publisher_rights::RightsUnreadable;
 use crate::tenant::retained_in_flight::Mark;
-use crate::tenant::store_bounds::{limit_of, queue_bounds};
 
 /// Rows that are searched before the SUBACK leaves.
 const ROWS_AT_ONCE: u32 = 256;

@@ -7,7 +7,7 @@ use tessera_tenancy::{LimitCode, OverRate};
 
 use super::waiting_packets::Behind;
 use crate::clock::Clock;
-use crate::tenant::store_bounds::STORED_BYTES_MIN;
+use crate::store_bounds::STORED_BYTES_MIN;
 
 /// How long reading may pause for the tenant's rate before publishes are refused (protocols/load.md, Fairness).
 const PAUSE_MAX: Duration = Duration::from_secs(1);

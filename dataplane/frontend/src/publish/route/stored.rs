@@ -25,13 +25,13 @@ use super::share::give_to_group;
 use crate::clock::waited;
 use crate::diagnostics::Affected;
 use crate::metrics::DropReason;
-use crate::publish::full::Full;
+use crate::outbox::full::Full;
 use crate::state::FrontendState;
+use crate::store_bounds::{STORED_BYTES_MIN, queue_bounds, retain_bounds};
 use crate::tenant::Tenant;
 use crate::tenant::allowance::Total;
 use crate::tenant::retained_in_flight::{RetainedPublish, RetainedPut};
 use crate::tenant::store_batch::{Pending, Size, SubmitPlan};
-use crate::tenant::store_bounds::{STORED_BYTES_MIN, queue_bounds, retain_bounds};
 use crate::tenant::store_future::{
     DeliveryError, Refused, StoreFuture, StoredQueue, within_deadline,
 };

@@ -75,7 +75,7 @@ async fn a_node_that_stays_behind_leaves_the_message_to_another_one() {
     let mut publisher = publisher(&cluster).await;
     publisher.publish_acknowledged("new", "kept").await;
     // The message stays unacknowledged, and no subscription is left to judge.
-    reader.receive().await;
+    reader.next().await;
     reader.unsubscribe("new").await;
     reader.hang_up().await;
     let mut reader = cluster.connected(BEHIND[0], &hello).await;

@@ -10,7 +10,7 @@ fn report(node: NodeId, committed: u64, applied: u64) -> MemberReport {
         "id": "1", "store": "inbox", "first_key": "", "leader": (node == NodeId(1)).then_some("1"),
         "voters": ["1", "2", "3"], "learners": [], "bytes": 4, "is_placed": true,
     });
-    let replica = json!({"range": range, "term": 1, "committed": committed, "applied": applied});
+    let replica = json!({"range": range, "end_key": "", "term": 1, "committed": committed, "applied": applied});
     let report = json!({"connections": 0, "connections_passed_on": 0, "replicas": [replica]});
     serde_json::from_value(report).unwrap()
 }

@@ -17,7 +17,7 @@ use tessera_tenancy::{TenantId, is_http_client};
 use crate::batch::Batch;
 use crate::body::{decode_body, queued_len};
 use crate::event_log::keys::is_log_key;
-use crate::event_log::query::open_head;
+use crate::event_log::query::head;
 use crate::keys::{
     BlockId, Row, SessionPrefix, is_shared, is_shared_queue_name, shared_queue_name,
 };
@@ -43,6 +43,7 @@ fn owned_life(of: SessionPrefix<'_>) -> OwnedLife {
 struct Seen {
     figures: TenantRow,
     sums: TenantRow,
+    has_had_log: bool,
     /// Runs that refer to each block, as counted.
     references: BTreeMap<BlockId, u32>,
     /// Runs that refer to each block, as recorded.
@@ -80,7 +81,9 @@ pub(crate) fn assert_invariants(rows: &dyn Rows, tenant: TenantId) -> Result<(),
         }
         ControlFlow::Continue(())
     })?;
-    seen.sums.has_log = open_head(rows, tenant)?.is_some();
+    let log = head(rows, tenant)?;
+    seen.has_had_log = log.is_some();
+    seen.sums.has_log = log.is_some_and(|log| log.is_open);
     // Rows are erased, and loaded from a backup, in steps.
     if !seen.figures.is_erased {
         seen.check();
@@ -202,6 +205,15 @@ impl Seen {
             assert!(
                 finders.insert((client.clone(), None)) || sessions.contains_key(&client),
                 "one armed will for each client"
+            );
+        }
+        if self.has_had_log {
+            // A logged connection has such a row without a session or a will, also after its log was closed.
+            let online = self.finders.iter().filter(|(_, due_ms)| due_ms.is_none());
+            finders.extend(
+                online
+                    .filter(|(client, _)| !sessions.contains_key(client))
+                    .cloned(),
             );
         }
         assert_eq!(finders, self.finders, "rows that find sessions");

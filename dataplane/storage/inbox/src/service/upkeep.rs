@@ -7,8 +7,7 @@ mod sweep;
 use std::sync::atomic::Ordering;
 
 use bytes::Bytes;
-use futures_util::future::BoxFuture;
-use tessera_mqtt::{ClientId, FilterSpec};
+use tessera_mqtt::ClientId;
 use tessera_shard::{Proposal, Scope};
 use tessera_store_base::ExpiryRound;
 use tessera_store_base::payloads::first_payload_due;
@@ -16,8 +15,8 @@ use tessera_tenancy::TenantId;
 
 use self::review::Reviews;
 use self::sweep::Sweep;
-use super::Inbox;
 use super::lock_out::is_clock_outdated;
+use super::{Inbox, TenantFacts};
 use crate::command::Command;
 use crate::error::SessionError;
 use crate::full_scan::Position;
@@ -31,19 +30,6 @@ const SESSIONS_PER_TURN: usize = 32;
 
 /// A round of ending sessions.
 pub(super) type Round = ExpiryRound<Position>;
-
-/// What the background work must know about tenants, and cannot read in this store.
-pub trait TenantFacts: Sync {
-    /// Whether the tenant's devices cannot connect. Its sessions do not expire meanwhile.
-    fn is_locked_out(&self, tenant: TenantId) -> bool;
-
-    /// `false` only if the shared subscription has had no member in any partition at some moment after the call.
-    fn may_have_members<'a>(
-        &'a self,
-        tenant: TenantId,
-        filter: &'a FilterSpec,
-    ) -> BoxFuture<'a, bool>;
-}
 
 /// The background work that ends sessions and sets them offline. See [`Inbox::upkeep`].
 #[derive(Debug, Clone, Copy)]

@@ -9,10 +9,10 @@ use tokio::time::timeout;
 
 use super::submit_batches;
 use crate::state::FrontendState;
+use crate::store_bounds::retain_bounds;
 use crate::tenant::Tenant;
 use crate::tenant::allowance::{STEPS, Total, size_for};
 use crate::tenant::eviction::evicts_above;
-use crate::tenant::store_bounds::retain_bounds;
 
 /// About what a store counts for a message besides its topic, properties and payload.
 const OVERHEAD_BYTES: u64 = 64;

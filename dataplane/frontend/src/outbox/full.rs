@@ -8,7 +8,7 @@ use tessera_retain::RetainBounds;
 use tessera_tenancy::LimitCode;
 
 use crate::outbox::bounds::{QUEUE_BYTES_MAX, QUEUE_MESSAGES_MAX};
-use crate::tenant::store_bounds::limit_of;
+use crate::store_bounds::limit_of;
 
 /// A full queue or store.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
