@@ -88,6 +88,7 @@ async fn what_a_newer_version_set_is_kept_and_told_and_does_no_harm() {
     assert_eq!(told["settings"], with_new_defaults);
     let limits = json!({
         "connections": 200, "publishes_per_second": 100, "rooms": 7, "doors": 20,
+        "overridden": ["connections"],
     });
     assert_eq!(told["limits"], limits);
 }

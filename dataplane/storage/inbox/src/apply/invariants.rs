@@ -17,7 +17,7 @@ use tessera_tenancy::{TenantId, is_http_client};
 use crate::batch::Batch;
 use crate::body::{decode_body, queued_len};
 use crate::event_log::keys::is_log_key;
-use crate::event_log::query::head;
+use crate::event_log::query::open_head;
 use crate::keys::{
     BlockId, Row, SessionPrefix, is_shared, is_shared_queue_name, shared_queue_name,
 };
@@ -43,7 +43,6 @@ fn owned_life(of: SessionPrefix<'_>) -> OwnedLife {
 struct Seen {
     figures: TenantRow,
     sums: TenantRow,
-    has_had_log: bool,
     /// Runs that refer to each block, as counted.
     references: BTreeMap<BlockId, u32>,
     /// Runs that refer to each block, as recorded.
@@ -73,7 +72,9 @@ struct Seen {
 
 /// The figures are the sums of the rows. Each queue has no gap. Each block has references, and
 /// their number is as recorded. Each session has the index row for its presence.
-pub(crate) fn assert_invariants(rows: &dyn Rows, tenant: TenantId) -> Result<(), RowError> {
+///
+/// Returns how many clients are online without a session or a will.
+pub(crate) fn assert_invariants(rows: &dyn Rows, tenant: TenantId) -> Result<usize, RowError> {
     let (mut seen, (from, until)) = (Seen::default(), tenant_span(tenant, 0));
     rows.scan(&from, &until, &mut |key, value| {
         if !is_log_key(key) && !is_payload_key(key) {
@@ -81,14 +82,13 @@ pub(crate) fn assert_invariants(rows: &dyn Rows, tenant: TenantId) -> Result<(),
         }
         ControlFlow::Continue(())
     })?;
-    let log = head(rows, tenant)?;
-    seen.has_had_log = log.is_some();
-    seen.sums.has_log = log.is_some_and(|log| log.is_open);
+    seen.sums.has_log = open_head(rows, tenant)?.is_some();
     // Rows are erased, and loaded from a backup, in steps.
-    if !seen.figures.is_erased {
-        seen.check();
-    }
-    Ok(())
+    Ok(if seen.figures.is_erased {
+        0
+    } else {
+        seen.check()
+    })
 }
 
 impl Seen {
@@ -170,7 +170,7 @@ impl Seen {
         }
     }
 
-    fn check(mut self) {
+    fn check(mut self) -> usize {
         assert_eq!(self.references, self.recorded, "references of blocks");
         assert_eq!(
             self.references.keys().collect::<Vec<_>>(),
@@ -207,16 +207,19 @@ impl Seen {
                 "one armed will for each client"
             );
         }
-        if self.has_had_log {
-            // A logged connection has such a row without a session or a will, also after its log was closed.
-            let online = self.finders.iter().filter(|(_, due_ms)| due_ms.is_none());
-            finders.extend(
-                online
-                    .filter(|(client, _)| !sessions.contains_key(client))
-                    .cloned(),
+        // A logged connection has such a row without a session or a will, also after its log was removed.
+        let others = self.finders.difference(&finders);
+        let logged =
+            others.filter(|(client, due_ms)| due_ms.is_none() && !sessions.contains_key(client));
+        let logged = Vec::from_iter(logged.cloned());
+        let logged_connections = logged.len();
+        finders.extend(logged);
+        if let Some(row @ (client, _)) = finders.symmetric_difference(&self.finders).next() {
+            let (is_stored, session) = (self.finders.contains(row), sessions.get(client));
+            panic!(
+                "a row that finds a session: {row:?}, stored: {is_stored}, session: {session:?}"
             );
         }
-        assert_eq!(finders, self.finders, "rows that find sessions");
         assert_eq!(self.waiting, self.waiting_found, "rows that find wills");
         for client in self
             .registered
@@ -236,6 +239,7 @@ impl Seen {
             ..self.sums
         };
         assert_eq!(self.figures, kept, "figures");
+        logged_connections
     }
 
     fn check_session(&mut self, client: &[u8], session: &SessionRow) {

@@ -81,7 +81,7 @@ impl Owned {
 fn check_invariants(rows: &MemoryRows) {
     let tenants = rows.0.keys().filter_map(|key| key.first_chunk().copied());
     for tenant in BTreeSet::from_iter(tenants.map(TenantId::from_bytes)) {
-        invariants::assert_invariants(rows, tenant).unwrap();
+        assert_eq!(invariants::assert_invariants(rows, tenant).unwrap(), 0);
     }
 }
 
