@@ -517,3 +517,23 @@ fn a_client_that_acknowledges_nothing_is_owed_pubrels_for_one_span_only() {
         assert_eq!(marks, expected);
     }
 }
+
+#[test]
+fn the_invariants_notice_wrong_figures_and_a_missing_count_of_references() {
+    let mut world = World::new();
+    let (owned, _) = world.attach(tenant(1), "c", false);
+    let empty_figures = world.rows.0[&Row::Tenant.key(tenant(1))].clone();
+    world.insert(&owned, "m");
+    check_invariants(&world.rows);
+
+    let (mut miscounted, mut unreferenced) = (world.rows.clone(), world.rows);
+    miscounted
+        .0
+        .insert(Row::Tenant.key(tenant(1)), empty_figures);
+    unreferenced
+        .0
+        .retain(|key, _| !matches!(Row::parse(key), Some((_, Row::BlockRefs(_)))));
+    for rows in [miscounted, unreferenced] {
+        assert!(std::panic::catch_unwind(|| check_invariants(&rows)).is_err());
+    }
+}
