@@ -57,6 +57,8 @@ impl NodeArgs {
     pub async fn run(self, version: &'static str) -> anyhow::Result<()> {
         let (print_config, short_delays) = (self.flags.print_config, self.flags.short_delays);
         let config = self.effective_config()?;
+        // `--print-config` is the check before an upgraded node is restarted.
+        options::level_max(&config)?;
         if print_config {
             crate::log::filter(config.log.as_deref().unwrap_or_default())?;
             let text = toml::to_string(&config)?;

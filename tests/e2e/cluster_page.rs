@@ -430,3 +430,17 @@ async fn a_node_accepts_the_keys_that_the_pages_put_into_its_file() {
         assert!(output.status.success(), "{keys}{}", text(&output.stderr));
     }
 }
+
+#[tokio::test]
+async fn the_check_before_an_upgrade_refuses_a_level_that_this_version_cannot_hold() {
+    let mut node = Command::new(TESSERA);
+    node.args([
+        "node",
+        "--print-config",
+        "--data-dir=data",
+        "--cluster-level-max=5",
+    ]);
+    let output = node.output().await.unwrap();
+    assert!(!output.status.success());
+    assert!(text(&output.stderr).contains("writes no level below"));
+}

@@ -211,6 +211,7 @@ pub(crate) struct ClusterMember {
     pub(crate) view: ClusterView,
     pub(crate) membership: Membership,
     info: OwnMemberInfo,
+    is_listening: bool,
     probe: slow_disk::DiskProbe,
     pub(crate) threads: ClusterThreads,
 }
@@ -235,6 +236,11 @@ pub(crate) async fn join(
     let admission = tessera_cluster::join(&options.through, &token).await?;
     MemberFolder::new(data_dir).store(&admission)?;
     Ok(admission.cluster)
+}
+
+/// See [`level::check_may_join`].
+pub(crate) fn check_may_join(data_dir: &Path) -> Result<(), ClusterError> {
+    level::check_may_join(&MemberFolder::new(data_dir).stored_members()?)
 }
 
 /// Stores the identity of a new node, with a random id. Without a `cluster`, it begins a new one.
@@ -302,6 +308,7 @@ impl ClusterMember {
                 is_quarantined: Arc::default(),
             },
             info: OwnMemberInfo::new(info, membership.clone()),
+            is_listening: false,
             probe: slow_disk::DiskProbe::new(data_dir),
             link,
             membership,
@@ -310,8 +317,14 @@ impl ClusterMember {
     }
 
     /// See [`level::raise_to_floor`]. Call it before the engine opens, so that a refused node can go back to its former version.
-    pub(crate) async fn raise_to_floor(&self) -> Result<(), ClusterError> {
-        level::raise_to_floor(&self.membership, &self.info).await
+    pub(crate) async fn raise_to_floor(&mut self) -> Result<(), ClusterError> {
+        if self.info.get().level >= ClusterLevel::FLOOR {
+            return Ok(());
+        }
+        // After all nodes were stopped, the others ask this one too.
+        self.threads.host(self.listen()).await?;
+        self.is_listening = true;
+        level::raise_to_floor(&self.membership, &self.info, level::MAJORITY_WAIT_MAX).await
     }
 
     /// Lets the engine answer other nodes, and says where its replicas go. Creates the first ranges if this node is the
@@ -339,6 +352,13 @@ impl ClusterMember {
             self.membership.clone(),
         ));
         // Nobody joins before there are ranges.
+        match self.is_listening {
+            true => Ok(()),
+            false => self.listen().await,
+        }
+    }
+
+    async fn listen(&self) -> Result<(), ClusterError> {
         let address = self.options.listen;
         let listener = TcpListener::bind(address).await;
         let listener = listener.map_err(|source| ClusterError::Listen { address, source })?;

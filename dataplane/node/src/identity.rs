@@ -49,6 +49,9 @@ async fn read_or_create(options: &NodeOptions) -> Result<NodeIdentity, NodeError
             }
             None => Some(cluster::join(data_dir, join).await?),
         };
+        if cluster.is_some() {
+            cluster::check_may_join(data_dir)?;
+        }
         if cluster.is_some() && !member.is_ephemeral {
             let noted = note_predecessors(data_dir, &member.advertise);
             noted.map_err(|error| NodeError::Setup(format!("{}: {error}", data_dir.display())))?;

@@ -152,21 +152,7 @@ fn cluster_options(
     if !config.founders.is_empty() {
         check_founders(config, &advertise)?;
     }
-    let level_max = config
-        .cluster_level_max
-        .map_or(ClusterLevel::LATEST, ClusterLevel);
-    ensure!(
-        level_max >= ClusterLevel::FLOOR,
-        "cluster-level-max is {}, but this version writes no level below {}. Remove the option; older data takes that level as it opens",
-        level_max.0,
-        ClusterLevel::FLOOR.0
-    );
-    ensure!(
-        level_max <= ClusterLevel::LATEST,
-        "cluster-level-max is {}, but this version knows no level above {}",
-        level_max.0,
-        ClusterLevel::LATEST.0
-    );
+    let level_max = level_max(config)?;
     let roles = match &config.roles[..] {
         [] if is_ephemeral => &[Role::Devices][..],
         [] => &Role::ALL,
@@ -239,6 +225,26 @@ fn check_dedicated(config: &NodeFile, tenant: TenantId) -> anyhow::Result<()> {
 
 fn required<T>(value: Option<T>, name: &str) -> anyhow::Result<T> {
     value.with_context(|| format!("{name} is missing: add it to the file, or give --{name}"))
+}
+
+/// The highest level at which the node works.
+pub(super) fn level_max(config: &NodeFile) -> anyhow::Result<ClusterLevel> {
+    let level_max = config
+        .cluster_level_max
+        .map_or(ClusterLevel::LATEST, ClusterLevel);
+    ensure!(
+        level_max >= ClusterLevel::FLOOR,
+        "cluster-level-max is {}, but this version writes no level below {}. Remove the option; older data takes that level as it opens",
+        level_max.0,
+        ClusterLevel::FLOOR.0
+    );
+    ensure!(
+        level_max <= ClusterLevel::LATEST,
+        "cluster-level-max is {}, but this version knows no level above {}",
+        level_max.0,
+        ClusterLevel::LATEST.0
+    );
+    Ok(level_max)
 }
 
 #[cfg(test)]

@@ -3,42 +3,76 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use tessera_cluster::{MemberStatus, Membership};
+use tessera_cluster::{Member, MemberStatus, Membership, Standing};
+use tessera_tenancy::NodeId;
 use tokio::sync::watch;
-use tokio::time::sleep;
-use tracing::warn;
+use tokio::time::{Instant, sleep};
+use tracing::{info, warn};
 
 use super::ClusterError;
 use super::layout::level_of;
-use super::member_info::{ClusterLevel, MemberInfo, OwnMemberInfo};
+use super::member_info::{ClusterLevel, MemberInfo, OwnMemberInfo, highest_level};
 use super::rules::present;
 
 /// For so long after the last node was upgraded, the operator can go back to the former release.
 const HOURS_UNTIL_RAISED: u8 = 24;
 
-/// Fails if a running member could not read what this version writes. A member that is down holds nothing back: it learns of the
-/// level when it returns, and stops if it is too old.
+/// How long a node with older data waits for a majority. Then the others are taken for lost.
+pub(super) const MAJORITY_WAIT_MAX: Duration = Duration::from_mins(1);
+const ASK_EVERY: Duration = Duration::from_millis(500);
+
+/// Fails if a running member could not read what this version writes. Such a member stops when it learns of the level. So a majority
+/// must answer first: one that only stalls would take the cluster down.
 pub(super) async fn raise_to_floor(
     membership: &Membership,
     info: &OwnMemberInfo,
+    wait_max: Duration,
 ) -> Result<(), ClusterError> {
-    if info.get().level >= ClusterLevel::FLOOR {
+    info!("this node has older data, and asks the other members for their versions");
+    let deadline = Instant::now() + wait_max;
+    loop {
+        let answered = membership.compare_with_all().await;
+        for status in &answered {
+            check_member(status.node, &status.member)?;
+        }
+        let permanent = |members: &[MemberStatus]| {
+            present(members)
+                .filter(|status| !status.member.is_ephemeral())
+                .count()
+        };
+        let votes = permanent(&answered) + usize::from(!info.get().is_ephemeral);
+        if 2 * votes > permanent(&membership.members().borrow()) || Instant::now() >= deadline {
+            raise(info, ClusterLevel::FLOOR);
+            return Ok(());
+        }
+        sleep(ASK_EVERY).await;
+    }
+}
+
+/// Fails if a new node could not work with the members that have admitted it. It must not announce itself then, or they would wait
+/// for it.
+pub(super) fn check_may_join(members: &[(NodeId, Member)]) -> Result<(), ClusterError> {
+    if highest_level(members.iter().map(|(_, member)| member)) >= Some(ClusterLevel::FLOOR) {
         return Ok(());
     }
-    for status in membership.compare_with_all().await {
-        let MemberInfo {
-            version, level_max, ..
-        } = MemberInfo::of(&status.member);
-        if level_max < ClusterLevel::FLOOR {
-            return Err(ClusterError::MemberTooOld {
-                node: status.node,
-                version,
-                level_max,
-            });
-        }
+    let mut present = members
+        .iter()
+        .filter(|(_, member)| member.standing != Standing::Removed);
+    present.try_for_each(|(node, member)| check_member(*node, member))
+}
+
+fn check_member(node: NodeId, member: &Member) -> Result<(), ClusterError> {
+    let MemberInfo {
+        version, level_max, ..
+    } = MemberInfo::of(member);
+    match level_max >= ClusterLevel::FLOOR {
+        true => Ok(()),
+        false => Err(ClusterError::MemberTooOld {
+            node,
+            version,
+            level_max,
+        }),
     }
-    raise(info, ClusterLevel::FLOOR);
-    Ok(())
 }
 
 /// Runs until this node knows no higher level than its cluster has. It counts the hours in which it runs, so that neither a wrong

@@ -48,8 +48,9 @@ impl Node {
         info!(node = %identity.node, cluster = %identity.cluster,
             incarnation = %identity.incarnation, server_key = ?options.server_key.short_fingerprints(),
             push_key = ?options.push_key.short_fingerprints(), "opening");
-        let member = ClusterMember::start(&options.data_dir, options.cluster.as_ref(), &identity)?;
-        if let Some(member) = &member {
+        let mut member =
+            ClusterMember::start(&options.data_dir, options.cluster.as_ref(), &identity)?;
+        if let Some(member) = &mut member {
             member.raise_to_floor().await?;
         }
         let link = member.as_ref().map(|member| &member.link);
