@@ -438,6 +438,8 @@ async fn the_check_before_an_upgrade_refuses_a_level_that_this_version_cannot_ho
         "node",
         "--print-config",
         "--data-dir=data",
+        "--push-key-file=push.key",
+        "--server-key-file=server.key",
         "--cluster-level-max=5",
     ]);
     let output = node.output().await.unwrap();
