@@ -156,8 +156,8 @@ pub enum DropReason {
     TooLarge,
     /// The message expired before it was stored or sent.
     Expired,
-    /// The publisher may not publish the message any more, or the subscriber not receive it: a credential was deleted
-    /// or a policy changed.
+    /// The subscriber may not receive the message any more, or its publisher's messages were purged. A retained message is also
+    /// withheld if its publisher may no longer publish it.
     NotAuthorized,
     /// The message is never accepted: the policy does not allow it, it is too large, its topic has too many levels,
     /// or no client may publish to its topic. Publishers with MQTT 3 are not told.

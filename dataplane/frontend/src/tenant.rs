@@ -6,7 +6,7 @@
 //!   acknowledgements wait for, and `future_slot` lets them begin to wait before the command is submitted.
 //! - `retained_in_flight` tracks retained messages until they are stored, so that new subscribers miss none.
 //! - `deduplication` keeps a repeated QoS 2 message or will from reaching a connection twice.
-//! - `publisher_rights` checks whether the publisher of a stored message may still publish it.
+//! - `publisher_rights` checks whether the publisher of a stored message or will was purged, or may no longer publish it.
 //! - `eviction` drops messages of abandoned sessions when the tenant's storage is full.
 //! - `allowance` bounds how far a spread tenant can exceed its limits, and `backlogs` keeps its ordered groups in order.
 //! - `response_locks` lets one HTTP request at a time take any message of a response topic.

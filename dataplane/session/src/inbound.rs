@@ -1,7 +1,7 @@
 //! Handles the packets of a client, and writes all answers that are not messages.
 //!
 //! Each subject has a file: `connect` and `close`, `authenticate`, `publish` (QoS 0 to 2, with
-//! `ack_queue`, `receipt` and `alias`), `subscribe`, `disconnect`. The events for the caller are in
+//! `ack_queue`, `receipt`, `waiting_repeats` and `alias`), `subscribe`, `disconnect`. The events for the caller are in
 //! `event`.
 
 mod ack_queue;

@@ -1,5 +1,5 @@
-//! Checks a device's stored messages and its will against what the device may do now (protocols/devices.md, Rights of stored
-//! messages).
+//! Checks a device's retained messages and its will against what the device may do now, and its queued messages against a purge
+//! (protocols/devices.md, Rights of stored messages).
 
 use std::sync::Arc;
 
