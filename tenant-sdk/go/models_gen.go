@@ -399,7 +399,7 @@ type Cluster struct {
 	// stop a node. Dispensable members do not count.
 	IsSettled bool `json:"is_settled"`
 	// Which stored formats the members may use. It rises by itself when all members have run a new version for a day, up
-	// to the lowest `level_max` of the members. This version knows the levels up to 6.
+	// to the lowest `level_max` of the members.
 	Level int64 `json:"level"`
 	// All nodes that belong to the cluster, or did.
 	Members []ClusterMember `json:"members"`

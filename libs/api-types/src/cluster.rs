@@ -9,7 +9,7 @@ use utoipa::ToSchema;
 #[non_exhaustive]
 pub struct Cluster {
     /// Which stored formats the members may use. It rises by itself when all members have run a new version for a day, up to
-    /// the lowest `level_max` of the members. This version knows the levels up to 6.
+    /// the lowest `level_max` of the members.
     pub level: u16,
     /// Whether all members answer, none leaves or is behind, and all data is where it should be. Wait for it before you stop a node.
     /// Dispensable members do not count.

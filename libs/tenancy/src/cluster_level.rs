@@ -12,6 +12,8 @@ pub struct ClusterLevel(pub u16);
 impl ClusterLevel {
     /// The level of the last release. This version writes no older format, so older data takes this level as it opens.
     pub const FLOOR: Self = Self(6);
+    /// The commands and rows by which the inbox makes room at a full tenant, and counts what integrations have delivered.
+    pub const KEEPS_ACKNOWLEDGED: Self = Self(7);
     /// The highest level that this version knows.
-    pub const LATEST: Self = Self(6);
+    pub const LATEST: Self = Self(7);
 }

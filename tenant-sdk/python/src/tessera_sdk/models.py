@@ -825,7 +825,7 @@ class Cluster(TypedDict):
     """
     level: int
     """Which stored formats the members may use. It rises by itself when all members have run a new version for a
-    day, up to the lowest `level_max` of the members. This version knows the levels up to 6.
+    day, up to the lowest `level_max` of the members.
     """
     members: list[ClusterMember]
     """All nodes that belong to the cluster, or did."""

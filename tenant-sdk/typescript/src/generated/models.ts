@@ -576,7 +576,7 @@ export interface Cluster {
   is_settled: boolean;
   /**
    * Which stored formats the members may use. It rises by itself when all members have run a new version for a day,
-   * up to the lowest `level_max` of the members. This version knows the levels up to 6.
+   * up to the lowest `level_max` of the members.
    */
   level: number;
   /** All nodes that belong to the cluster, or did. */
