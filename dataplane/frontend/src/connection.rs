@@ -109,6 +109,8 @@ enum Step {
     },
     /// The connection is behind a rate, and its next packets may have been read ahead.
     CatchUp,
+    /// A PUBLISH may have to wait for room in its tenant's storage.
+    WaitForRoom(ReceivedPublish),
     /// A QoS 2 publish of a persistent session: it gets a stored number before it goes to its receivers.
     PublishQos2(ReceivedPublish),
     /// The publish has too many receivers to hand it to all of them at once, or it is blocked.

@@ -5,6 +5,7 @@
 
 pub(crate) mod event_topics;
 pub(crate) mod interleaving;
+pub(crate) mod room;
 pub(crate) mod route;
 pub(crate) mod system_topics;
 pub(crate) mod targets;

@@ -16,6 +16,22 @@ pub(crate) const STORING_PAYLOAD_BYTES_MAX: u32 = 16 * 1024 * 1024;
 /// What a stored copy of a message counts at least: a small one costs the store about as much.
 pub(crate) const STORED_BYTES_MIN: u64 = 1_024;
 
+/// What a retained message counts at least toward `retained_bytes`, unless the number of such messages has a limit of its own.
+pub(crate) const RETAINED_BYTES_MIN: u64 = 128;
+
+/// About what a store counts for a message besides its topic, properties and payload.
+pub(crate) const STORED_FIELDS_BYTES: u64 = 64;
+
+/// The bytes of one stored copy.
+pub(crate) fn cost_of(message: &Message) -> u64 {
+    message.body_bytes() as u64 + STORED_FIELDS_BYTES
+}
+
+/// Whether publishers wait for room. The stores then enforce no limit on their messages.
+pub(crate) fn lets_publishers_wait(limits: &TenantLimits) -> bool {
+    limits.read(|_, settings| settings.queue_overflow == QueueOverflow::Wait)
+}
+
 /// What the stored queue of one persistent session may hold.
 pub(crate) fn queue_bounds(limits: &TenantLimits, refusable: bool) -> QueueBounds {
     limits.read(|values, settings| QueueBounds {
@@ -48,6 +64,7 @@ pub(crate) fn can_ever_queue(limits: &TenantLimits, message: &Message) -> bool {
 /// instead.
 pub(crate) const fn overflow_policy(overflow: QueueOverflow, refusable: bool) -> OverflowPolicy {
     match overflow {
+        QueueOverflow::Wait => OverflowPolicy::Exceed,
         QueueOverflow::DropOldest => OverflowPolicy::DropOldest,
         QueueOverflow::RefusePublisher if refusable => OverflowPolicy::RefusePublisher,
         QueueOverflow::DropNewest | QueueOverflow::RefusePublisher => OverflowPolicy::DropNewest,
@@ -62,14 +79,19 @@ pub(crate) fn inbox_bounds(limits: &TenantLimits) -> TenantBounds {
         subscriptions: values.get(LimitCode::Subscriptions),
         share_members: values.get(LimitCode::ShareMembersMax),
         queue_bytes: values.get(LimitCode::SessionBytes),
+        ..TenantBounds::default()
     })
 }
 
 /// What a tenant may retain.
 pub(crate) fn retain_bounds(limits: &TenantLimits) -> RetainBounds {
-    limits.read(|values, _| RetainBounds {
-        messages_max: values.at_most(LimitCode::RetainedMessages),
-        bytes_max: values.at_most(LimitCode::RetainedBytes),
+    limits.read(|values, _| {
+        let bytes_max = values.at_most(LimitCode::RetainedBytes);
+        let messages_max = values.get(LimitCode::RetainedMessages);
+        RetainBounds {
+            messages_max: messages_max.unwrap_or_else(|| bytes_max.div_ceil(RETAINED_BYTES_MIN)),
+            bytes_max,
+        }
     })
 }
 

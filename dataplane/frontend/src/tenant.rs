@@ -24,6 +24,7 @@ pub(crate) mod publisher_rights;
 pub(crate) mod response_locks;
 pub(crate) mod retained_in_flight;
 pub(crate) mod rng;
+pub(crate) mod room;
 pub(crate) mod store_batch;
 pub(crate) mod store_future;
 
@@ -58,6 +59,7 @@ use crate::tenant::node_routes::NodeRoutes;
 use crate::tenant::response_locks::ResponseLocks;
 use crate::tenant::retained_in_flight::{RetainedInFlight, RetainedPut};
 use crate::tenant::rng::Rng;
+use crate::tenant::room::Room;
 use crate::tenant::store_batch::StoreBatch;
 use crate::tenant::store_future::DeliveryError;
 
@@ -89,6 +91,7 @@ pub(crate) struct Tenant {
     /// Receivers that have messages of a burst, and are woken at its end.
     pub(crate) deferred_wakeups: Arc<DeferredWakeups>,
     pub(crate) eviction: Eviction,
+    pub(crate) room: Room,
     pub(crate) allowances: Allowances,
     pub(crate) backlogs: Backlogs,
     /// The connections whose next PUBLISH waits for a rate of the tenant.
@@ -251,6 +254,7 @@ impl Tenants {
             puts: StoreBatch::default(),
             deferred_wakeups: Arc::default(),
             eviction: Eviction::default(),
+            room: Room::default(),
             allowances: Allowances::default(),
             backlogs: Backlogs::default(),
             publish_line: Line::default(),

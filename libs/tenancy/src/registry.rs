@@ -55,8 +55,11 @@ settings! {
         Sticky = "sticky",
     }
 
-    /// What happens when the queue of a persistent session is full.
-    queue_overflow: QueueOverflow, default: DropOldest, values: {
+    /// What happens when the tenant's storage, or one queue, is full. It also holds for the backlogs of integrations.
+    queue_overflow: QueueOverflow, default: Wait, values: {
+        /// Nothing that was acknowledged is dropped. Expired messages and those of QoS 0 give way, and then
+        /// publishers at QoS 1 or 2 wait and stay connected.
+        Wait = "wait",
         /// The oldest messages are dropped.
         DropOldest = "drop_oldest",
         /// The new message is dropped.

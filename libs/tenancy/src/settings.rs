@@ -156,7 +156,7 @@ mod tests {
         let row = SettingRow::named("queue_overflow").unwrap();
         assert_eq!(
             values.set(row, Some("random")).unwrap_err().to_string(),
-            "not a value of queue_overflow; there are: drop_oldest, drop_newest, refuse_publisher"
+            "not a value of queue_overflow; there are: wait, drop_oldest, drop_newest, refuse_publisher"
         );
         assert!(values.is_empty());
         assert_eq!(SettingRow::named("queue_overflows"), None);
@@ -172,7 +172,7 @@ mod tests {
             let names: Vec<_> = values.unknown().collect();
             assert_eq!(names, ["queue_overflow", "retain_for_ever"]);
             let settings = values.effective();
-            assert_eq!(settings.queue_overflow, QueueOverflow::DropOldest);
+            assert_eq!(settings.queue_overflow, QueueOverflow::Wait);
             assert_eq!(settings.words()[0], "sticky");
             assert_eq!(serde_json::to_string(&values).unwrap(), text);
         }

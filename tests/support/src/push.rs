@@ -3,8 +3,8 @@
 use tessera_config::{Config, PushStream};
 use tessera_tenancy::{
     Change, ChangeBody, CredentialRecord, CredentialSecret, Frame, FrameKey, GeneratedSecret,
-    IntegrationQos0, LimitValues, OverRate, Policy, PushEnvelope, Revision, ServerKey, TenantId,
-    TenantRecord, TenantSettings, TenantStatus, TimelineId,
+    IntegrationQos0, LimitValues, OverRate, Policy, PushEnvelope, QueueOverflow, Revision,
+    ServerKey, TenantId, TenantRecord, TenantSettings, TenantStatus, TimelineId,
 };
 
 const NONCE: &str = "0123456789abcdef0123456789abcdef";
@@ -110,6 +110,7 @@ pub fn impatient_settings() -> TenantSettings {
     TenantSettings {
         over_rate: OverRate::Refuse,
         integration_qos0: IntegrationQos0::Live,
+        queue_overflow: QueueOverflow::DropOldest,
         ..TenantSettings::default()
     }
 }

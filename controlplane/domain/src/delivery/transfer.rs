@@ -133,6 +133,7 @@ fn full_queue(case: &Case<'_>, client: &InspectedClient) -> Option<Finding> {
     }
     let (name, tenant) = (case.client_name(), &case.evidence.tenant);
     let (has_room, consequence) = match tenant.settings.queue_overflow {
+        QueueOverflow::Wait => (false, "publishers wait"),
         QueueOverflow::DropOldest => (true, "its oldest messages are dropped to make room"),
         QueueOverflow::DropNewest => (false, "new messages are dropped"),
         QueueOverflow::RefusePublisher => (false, "publishers are refused"),

@@ -8,6 +8,7 @@ mod large_packets;
 mod look_ahead;
 pub(super) mod qos2;
 mod rate_wait;
+mod room_wait;
 mod storing;
 
 use std::fmt;
@@ -100,6 +101,14 @@ impl Serving {
     /// The same for a message that is [admitted](Self::admit_publish).
     #[inline(always)]
     fn route_publish(&mut self, publish: ReceivedPublish) -> Result<Option<Box<Step>>, End> {
+        match self.has_room(&publish.publish) {
+            true => self.route_with_room(publish),
+            false => Ok(Some(Box::new(Step::WaitForRoom(publish)))),
+        }
+    }
+
+    #[inline(always)]
+    fn route_with_room(&mut self, publish: ReceivedPublish) -> Result<Option<Box<Step>>, End> {
         if publish.publish.message.qos == Qos::ExactlyOnce && self.session.inbox.is_persistent() {
             return Ok(Some(Box::new(Step::PublishQos2(publish))));
         }
@@ -144,14 +153,22 @@ impl Serving {
             }
         }
         session.charges.add_publish(bytes);
-        if !session.may_publish(&publish.message) {
-            session.tenant.counts.add_denied();
-            let text = "the credential's policy does not allow publishing to this topic";
-            let outcome = PublishOutcome::refused(ReasonCode::NotAuthorized, text);
-            self.refuse_publish(publish, outcome)?;
-            return Ok(Admission::Refused);
+        Ok(match self.check_policy(publish)? {
+            true => Admission::Accepted,
+            false => Admission::Refused,
+        })
+    }
+
+    /// `false`: the client's policy denies the publish, and its answer is prepared.
+    #[inline]
+    fn check_policy(&mut self, publish: &InboundPublish) -> Result<bool, End> {
+        if self.session.may_publish(&publish.message) {
+            return Ok(true);
         }
-        Ok(Admission::Accepted)
+        self.session.tenant.counts.add_denied();
+        let text = "the credential's policy does not allow publishing to this topic";
+        let outcome = PublishOutcome::refused(ReasonCode::NotAuthorized, text);
+        self.refuse_publish(publish, outcome).map(|()| false)
     }
 
     /// Answers and counts a message that no receiver gets.

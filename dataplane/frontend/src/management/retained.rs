@@ -183,6 +183,7 @@ fn clearing(topic: TopicName, writer: PrincipalId) -> PutRequest {
         sent_at_ms: None,
         writer,
         bounds: RetainBounds::default(),
+        has_room: false,
         origin: None,
     }
 }

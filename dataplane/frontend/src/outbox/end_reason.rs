@@ -10,6 +10,8 @@ pub(crate) enum EndReason {
     TakenOver,
     /// The client sent nothing for 1.5 times its keep alive.
     KeepAliveTimeout,
+    /// The queue in memory is full, and the client takes nothing.
+    Stalled,
     /// The credential or the secret was deleted.
     CredentialRevoked,
     /// The client's token has expired.
@@ -46,6 +48,7 @@ impl EndReason {
         match self {
             Self::TakenOver | Self::LeaseLost => true,
             Self::KeepAliveTimeout
+            | Self::Stalled
             | Self::CredentialRevoked
             | Self::TokenExpired
             | Self::VariableClaimsChanged
@@ -67,6 +70,7 @@ impl EndReason {
         match self {
             Self::TakenOver => ReasonCode::SessionTakenOver,
             Self::KeepAliveTimeout => ReasonCode::KeepAliveTimeout,
+            Self::Stalled => ReasonCode::QuotaExceeded,
             Self::CredentialRevoked | Self::ConnectDenied | Self::SubscriptionDenied => {
                 ReasonCode::NotAuthorized
             }
@@ -88,6 +92,7 @@ impl EndReason {
         match self {
             Self::TakenOver => ConnectionEnd::TAKEN_OVER,
             Self::KeepAliveTimeout => "keep_alive_timeout",
+            Self::Stalled => "limit_reached",
             Self::CredentialRevoked => "credential_revoked",
             Self::TokenExpired => "token_expired",
             Self::ConnectDenied | Self::SubscriptionDenied | Self::VariableClaimsChanged => {
@@ -110,6 +115,9 @@ impl EndReason {
         match self {
             Self::TakenOver => "another connection took this client identifier",
             Self::KeepAliveTimeout => "nothing was heard for 1.5 times the keep alive",
+            Self::Stalled => {
+                "the client's queue is full, and it has taken no message for 5 seconds"
+            }
             Self::CredentialRevoked => "the credential was revoked",
             Self::TokenExpired => "the token has expired",
             Self::VariableClaimsChanged => {

@@ -47,7 +47,8 @@ impl Full {
         bounds: RetainBounds,
     ) -> Self {
         let times = |one: u64, other: u64| u128::from(one) * u128::from(other);
-        let is_count = bytes <= bounds.bytes_max
+        let is_count = limits.limit(LimitCode::RetainedMessages).is_some()
+            && bytes <= bounds.bytes_max
             && times(messages, bounds.bytes_max) >= times(bytes, bounds.messages_max);
         let of = match is_count {
             true => LimitCode::RetainedMessages,

@@ -3,7 +3,7 @@
 //! Such a message waits behind the queue, and its publisher waits for the acknowledgement. Other publishers do
 //! not wait, and this publisher's other packets do not either. So a slow client slows its publishers down. If the
 //! client takes nothing for [`STALL_MAX`], the tenant's setting decides which messages are dropped, as for a
-//! stored queue.
+//! stored queue. By default none are: after [`END_AFTER`] its connection ends, so that it knows that it misses messages.
 
 use std::collections::VecDeque;
 use std::sync::{Arc, Weak};
@@ -20,7 +20,7 @@ use tokio::sync::oneshot;
 use tokio_util::task::TaskTracker;
 
 use super::signs::Sign;
-use super::{Outbox, State};
+use super::{EndReason, Outbox, State};
 use crate::metrics::DropReason;
 use crate::outbox::bounds::QUEUE_MESSAGES_MAX;
 use crate::outbox::buffers;
@@ -29,6 +29,8 @@ use crate::store_bounds::overflow_policy;
 
 /// How long a client may take no messages before some are dropped.
 const STALL_MAX: Duration = Duration::from_secs(1);
+/// How long it may take none before its connection ends, if none may be dropped.
+const END_AFTER: Duration = Duration::from_secs(5);
 /// Pause between two checks of a client for which messages are held.
 const CHECK_PAUSE: Duration = Duration::from_millis(100);
 
@@ -149,6 +151,13 @@ impl Progress {
         let since = *self.since.get_or_insert(now);
         self.has_stalled |= now.saturating_sub(since) >= STALL_MAX;
     }
+
+    fn has_stalled_for(&self, time: Duration, now: Duration) -> bool {
+        !self.has_taken
+            && self
+                .since
+                .is_some_and(|since| now.saturating_sub(since) >= time)
+    }
 }
 
 impl HeldPublishers {
@@ -240,7 +249,11 @@ impl Outbox {
         } else {
             self.note_dropped_message(DropReason::QueueFull, copy.message);
             self.count_exceeded(self.full(&state).of, 1);
-            let refused = overflow == OverflowPolicy::RefusePublisher;
+            let refused = refusable
+                && matches!(
+                    overflow,
+                    OverflowPolicy::RefusePublisher | OverflowPolicy::Exceed
+                );
             let outcome = if refused {
                 HeldOutcome::Refused(self.full(&state))
             } else {
@@ -294,6 +307,11 @@ impl Outbox {
                 state.held.get_mut().is_watched = false;
                 return;
             }
+            let (progress, now) = (&state.held.get_mut().progress, self.counts.clock.now());
+            if overflow == OverflowPolicy::Exceed && progress.has_stalled_for(END_AFTER, now) {
+                drop(state);
+                self.end(EndReason::Stalled);
+            }
         }
     }
 
@@ -331,6 +349,7 @@ impl Outbox {
     /// Drops messages by the tenant's setting until none is held. Returns how many were dropped.
     fn drop_messages(&self, state: &mut State, overflow: OverflowPolicy) -> u64 {
         match overflow {
+            OverflowPolicy::Exceed => 0,
             OverflowPolicy::DropOldest => {
                 let mut dropped = 0;
                 while state.outbound.is_holding() && state.outbound.drop_first() {

@@ -13,8 +13,9 @@ use tessera_tenancy::{LimitCode, PrincipalId, TenantId, encode_hex};
 
 use crate::clock::expiry_of;
 use crate::peers::Publisher;
+use crate::publish::room::holds_up_own_messages;
 use crate::publish::route::{
-    DeliveryError, Publication, RECEIVERS_PER_TURN, Refused, StoreFutures, Transient,
+    DeliveryError, Publication, RECEIVERS_PER_TURN, Refused, Routed, StoreFutures, Transient,
     route_in_turns,
 };
 use crate::publish::targets::{Origin, Targets};
@@ -174,6 +175,9 @@ impl Batch<'_> {
         };
         let targets = Targets::find(tenant, &topic, origin).await;
         let mut targets = targets.ok_or(Transient::ShuttingDown)?;
+        if holds_up_own_messages(state, tenant, &targets) {
+            return Ok(Routed::without_room(tenant).store_futures);
+        }
         // Events reach other nodes in the order of the log.
         targets.publisher = Publisher::default();
         let publication = self.publication(topic, event);

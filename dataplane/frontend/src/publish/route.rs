@@ -34,7 +34,7 @@ use tessera_inbox::{
 use tessera_mqtt::{Message, Qos};
 use tessera_session::{delivered_qos, delivered_retain};
 use tessera_store_base::MemoryPermit;
-use tessera_tenancy::PrincipalId;
+use tessera_tenancy::{LimitCode, PrincipalId};
 use tokio::sync::oneshot;
 
 use self::backlog::queues_qos0;
@@ -42,6 +42,7 @@ use self::locations::locate_except_backlogs;
 use self::nodes::RemoteOwners;
 use self::stored::spending::copies_per_step;
 use crate::diagnostics::{Affected, Loss};
+use crate::outbox::full::Full;
 use crate::outbox::{HeldCopy, Outbox};
 use crate::peers::{Publisher, WireMessage};
 use crate::publish::targets::{Group, InboxTarget, Targets};
@@ -69,6 +70,16 @@ pub(crate) struct Routed {
 }
 
 impl Routed {
+    /// A will or an event has gone to no receiver, because its tenant's storage is full.
+    pub(crate) fn without_room(tenant: &Tenant) -> Self {
+        let full = Full::at_limit(&tenant.limits, LimitCode::SessionBytes);
+        let mut routed = Self::default();
+        routed
+            .store_futures
+            .push(StoreFuture::failed(Refused::QueueFull(full, None)));
+        routed
+    }
+
     /// Keeps a permit until all store futures have finished, also if the connection pauses or ends meanwhile.
     pub(crate) fn keep_until_stored(
         &mut self,

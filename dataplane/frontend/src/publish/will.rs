@@ -17,6 +17,7 @@ use tessera_shard::ReadError;
 use tessera_tenancy::{CredentialId, TenantId, TenantStatus};
 
 use crate::clock::expiry_of;
+use crate::publish::room::holds_up_own_messages;
 use crate::publish::route::{
     DeliveryError, Publication, RECEIVERS_PER_TURN, Refused, Routed, Transient, locate, route,
     until_located,
@@ -123,7 +124,9 @@ async fn turn(state: &Arc<FrontendState>, tenant: TenantId) -> TurnOutcome {
     for error in &errors {
         if !matches!(
             error,
-            WillError::CredentialMoving | WillError::UnknownTenant
+            WillError::CredentialMoving
+                | WillError::UnknownTenant
+                | WillError::Deliver(DeliveryError::Refused(Refused::QueueFull(..)))
         ) {
             tracing::warn!(%tenant, %error, "a will is published again");
         }
@@ -328,6 +331,9 @@ fn route_will(
 ) -> Option<Routed> {
     if !locate(tenant, will.message.qos, &targets, 0..targets.len()) {
         return None;
+    }
+    if will.message.qos > Qos::AtMostOnce && holds_up_own_messages(state, tenant, &targets) {
+        return Some(Routed::without_room(tenant));
     }
     // No queue remembers which member got a copy of QoS 0. So each attempt must choose the same member.
     let gets_qos0 =

@@ -18,7 +18,7 @@ use crate::clock::Environment;
 use crate::counts::TenantCounts;
 use crate::diagnostics::Affected;
 use crate::metrics::DropReason;
-use crate::store_bounds::inbox_bounds;
+use crate::store_bounds::{inbox_bounds, lets_publishers_wait};
 
 /// The limit may be overdrawn by one part in this many. That is 50 seconds or more of what a built-in plan may store.
 const OVERDRAFT_PARTS: u64 = 8;
@@ -57,6 +57,7 @@ enum Run {
 /// What the commands of the inbox enforce.
 pub(crate) fn bounds_with_overdraft(limits: &TenantLimits) -> TenantBounds {
     let mut bounds = inbox_bounds(limits);
+    bounds.queue_bytes.take_if(|_| lets_publishers_wait(limits));
     if bounds.queue_bytes.is_some()
         && let Some(max) = evicts_above(limits)
     {

@@ -2,6 +2,7 @@
 
 mod drops;
 mod exemptions;
+mod full;
 mod metering;
 mod names;
 mod qos0;

@@ -134,6 +134,7 @@ async fn retain_as_before(harness: &Harness, topic: &str) {
         sent_at_ms: None,
         writer: credential_id(ACME, "two").into(),
         bounds: RetainBounds::default(),
+        has_room: false,
         origin: None,
     };
     let put = harness.retain.submit_put(tenant_id(ACME), &request).await;

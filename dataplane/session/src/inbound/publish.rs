@@ -114,6 +114,11 @@ impl Inbound {
         self.ack_queue.len() > 0 || self.receipts.are_releasing()
     }
 
+    /// How many messages have no PUBACK or PUBREC yet.
+    pub fn unacknowledged_publishes(&self) -> usize {
+        self.ack_queue.len()
+    }
+
     /// Writes each PUBACK and PUBREC whose turn has come, in the order of the PUBLISH packets.
     /// Returns how many.
     pub fn write_acknowledgements(&mut self, out: &mut BytesMut) -> usize {

@@ -4,6 +4,7 @@
 mod acknowledge;
 mod attach;
 mod change;
+mod discard;
 mod ended;
 mod erase;
 mod insert;
@@ -382,6 +383,7 @@ fn dispatch(change: &mut Change<'_>, command: &Command<'_>) -> Result<Reply, Row
             false => Reply::Done,
         }),
         Command::DropQueued(request) => overflow::drop_queued(change, request),
+        Command::Discard(request) => discard::discard(change, request),
         Command::TakeShared(take) => share::take(change, take),
         Command::Acknowledge { fence, below } => acknowledge::acknowledge(change, *fence, *below),
         Command::AcknowledgeKeepingMarks(one) => acknowledge::keeping_marks(change, *one),

@@ -6,7 +6,7 @@
 //!             · [len(2) share · published flags(1)] · [will]
 //! ```
 //! The key of a batch has its last sequence number. Each reference is one sequence number, without
-//! gaps.
+//! gaps. So a message that is discarded from the middle of a queue leaves a reference without a body, of length [`DISCARDED_LEN`].
 
 use smallvec::SmallVec;
 use tessera_mqtt::{Qos, SubscriptionId, SubscriptionIds};
@@ -21,6 +21,9 @@ pub(crate) const BATCH_REFERENCES_MAX: u32 = 256;
 
 /// A batch of this size takes no more references. They are large if the names of shares are long.
 const BATCH_BYTES_MAX: usize = 16 * 1024;
+
+/// What a discarded message still counts for, so that such references are bounded too. Every body is longer.
+pub(crate) const DISCARDED_LEN: u32 = 16;
 
 const FORM: u8 = 1;
 /// Where the header has the number of references.
@@ -156,6 +159,13 @@ pub(crate) struct Reference<'a> {
     pub(crate) delivery: &'a Delivery,
 }
 
+impl Reference<'_> {
+    /// Whether only its place in the queue is left.
+    pub(crate) const fn is_discarded(self) -> bool {
+        self.len == DISCARDED_LEN
+    }
+}
+
 /// A [`Reference`] that has the index of its delivery in [`Batch::deliveries`].
 #[derive(Debug, Clone, Copy)]
 struct IndexedReference {
@@ -253,11 +263,25 @@ impl Batch {
 
     /// The blocks that it refers to, each once.
     pub(crate) fn blocks(&self) -> impl Iterator<Item = BlockId> {
-        let of_one_block = self.references.chunk_by(|a, b| a.chunk == b.chunk);
-        of_one_block.map(|references| BlockId {
-            index: self.index,
-            chunk: references[0].chunk,
-        })
+        let (index, mut last) = (self.index, None);
+        let kept = self.references().filter(|one| !one.is_discarded());
+        kept.filter(move |one| last.replace(one.chunk) != Some(one.chunk))
+            .map(move |Reference { chunk, .. }| BlockId { index, chunk })
+    }
+
+    /// The bytes of a batch without the bodies at these positions. No reference may be added to it.
+    pub(crate) fn without_bodies(
+        value: &[u8],
+        is_discarded: impl Fn(u64) -> bool,
+    ) -> Option<Vec<u8>> {
+        let mut bytes = Header::read(value)?.write();
+        for (position, mut reference) in (0..).zip(Self::decode(value)?.references()) {
+            if is_discarded(position) {
+                reference.len = DISCARDED_LEN;
+            }
+            add_reference(&mut bytes, reference);
+        }
+        Some(bytes)
     }
 }
 

@@ -36,6 +36,9 @@ const _: () = assert!(2 * DROPPING_TARGETS_MAX < REMOVED_BLOCKS_MAX);
 /// Rows of an ended session, or of acknowledged messages, that one step removes.
 pub(crate) const REMOVED_ROWS_MAX: usize = 400;
 
+/// Messages that one command discards. Each may change a batch, and remove a block with its two rows.
+pub(crate) const DISCARDED_MAX: usize = 192;
+
 /// Sessions whose acknowledgements share a command.
 pub(crate) const ACKNOWLEDGED_SESSIONS_MAX: usize = 64;
 

@@ -26,7 +26,7 @@ use crate::session::WillEnd;
 use crate::tenant_bounds::TenantBounds;
 
 pub(crate) use codec::PUT_PART_PREFIX;
-pub(crate) use drop_queued::{DropQueued, PausedOwner};
+pub(crate) use drop_queued::{Discard, DropQueued, PausedOwner};
 pub(crate) use event_log::LogCommand;
 pub(crate) use integration::IntegrationCommand;
 pub(crate) use partition::PartitionCommand;
@@ -114,6 +114,8 @@ pub(crate) enum Command<'a> {
     AcknowledgeAll(Vec<Acknowledged<'a>>),
     /// Drops some of the oldest messages of a queue.
     DropQueued(DropQueued<'a>),
+    /// Drops messages anywhere in a queue. It needs level 7.
+    Discard(Discard<'a>),
     /// PUBREC or PUBCOMP arrived for one message.
     Mark {
         fence: Fence<'a>,
@@ -289,6 +291,7 @@ impl Command<'_> {
             | Self::AcknowledgeKeepingMarks(_)
             | Self::AcknowledgeAll(_)
             | Self::DropQueued(_)
+            | Self::Discard(_)
             | Self::Mark { .. }
             | Self::PublishReceived { .. }
             | Self::PublishRefused(_)

@@ -178,8 +178,9 @@ pub use registration::{Nodes, Registration};
 pub use reservation::Reservation;
 pub use routes_walk::{RoutesCursor, SessionRoutes};
 pub use service::{
-    Backups, Clients, Dropped, EndedSessions, EventLogs, Inbox, Integrations, LiveOutcome,
-    LockOuts, PendingDisconnect, Queues, Shares, TenantFacts, Upkeep, Wills,
+    Backups, Clients, Discarded, Dropped, EndedSessions, EventLogs, Inbox, Integrations,
+    LiveOutcome, LockOuts, PendingDisconnect, Queues, Shares, TenantFacts, Unpromised, Upkeep,
+    Wills,
 };
 pub use session::{
     AttachRequest, EXPIRY_NEVER, EndedSession, Expired, FormerOwner, Intent, LiveGrant,

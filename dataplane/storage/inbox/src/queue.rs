@@ -102,6 +102,13 @@ pub struct QueueBounds {
 }
 
 impl QueueBounds {
+    /// No queue reaches these.
+    pub const NONE: Self = Self {
+        messages_max: u32::MAX,
+        bytes_max: u64::MAX,
+        overflow: OverflowPolicy::RefusePublisher,
+    };
+
     /// Whether an empty queue surely has room for the message.
     pub fn fits_when_empty(&self, message: &Message) -> bool {
         // The reference to a large payload is shorter than the other fields.
@@ -133,6 +140,8 @@ pub enum OverflowPolicy {
     /// [origin](InsertRequest::origin) is then stored in no queue of its command, so that a repeat
     /// is stored once in each.
     RefusePublisher,
+    /// The new message is stored anyway. For a caller that lets publishers wait until there is room.
+    Exceed,
 }
 
 /// One of the limits of a queue.

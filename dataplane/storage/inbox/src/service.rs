@@ -42,7 +42,7 @@ use tessera_store_base::payloads::Payloads;
 use tessera_store_base::{
     DueTenants, NodeSession, PartitionFigures, RecentRows, SessionIncarnation,
 };
-use tessera_tenancy::{PrincipalId, TenantId};
+use tessera_tenancy::{ClusterLevel, PrincipalId, TenantId};
 use tokio::sync::watch;
 
 use crate::apply::Machine;
@@ -72,7 +72,7 @@ pub use ended::EndedSessions;
 pub use event_log::{EventLogs, PendingDisconnect};
 pub use integrations::Integrations;
 pub use lock_out::LockOuts;
-pub use queues::{Dropped, Queues};
+pub use queues::{Discarded, Dropped, Queues, Unpromised};
 pub use shares::Shares;
 pub use tenant_facts::TenantFacts;
 pub use upkeep::Upkeep;
@@ -298,6 +298,14 @@ impl Inbox {
         self.inner.store.is_failing(tenant)
     }
 
+    /// Whether backlogs overflow like other queues, and messages can be [discarded](Queues::discard).
+    pub fn has_level_7(&self) -> bool {
+        self.inner
+            .store
+            .level()
+            .allows(ClusterLevel::KEEPS_ACKNOWLEDGED)
+    }
+
     /// See [`Store::expect_spread_tenants`].
     pub fn expect_spread_tenants(&self) {
         self.inner.store.expect_spread_tenants();
@@ -465,9 +473,14 @@ impl Inbox {
 
     /// The command with the limits of its tenant, if that has any. Those of a partition follow from recent figures.
     fn bounded<'a>(&self, partition: TenantId, command: Command<'a>) -> Command<'a> {
-        let Some(mut bounds) = self.bounds_of(partition.whole()) else {
-            return command;
-        };
+        match self.bounds_in(partition, &command) {
+            Some(bounds) => Command::Bounded(Box::new((bounds, command))),
+            None => command,
+        }
+    }
+
+    fn bounds_in(&self, partition: TenantId, command: &Command<'_>) -> Option<TenantBounds> {
+        let mut bounds = self.bounds_of(partition.whole())?;
         if partition.is_partition() {
             let (own, others) = self.inner.figures.own_and_others(partition);
             bounds = match matches!(command, Command::AttachHttp(_)) {
@@ -475,7 +488,7 @@ impl Inbox {
                 false => bounds.of_partition(own.for_devices(), others.for_devices()),
             };
         }
-        Command::Bounded(Box::new((bounds, command)))
+        Some(bounds)
     }
 
     fn bounds_of(&self, tenant: TenantId) -> Option<TenantBounds> {

@@ -19,6 +19,9 @@ pub struct TenantBounds {
     pub share_members: Option<u64>,
     /// Bytes in all queues.
     pub queue_bytes: Option<u64>,
+    /// The backlogs of integrations overflow like other queues. In commands below level 7, they drop their oldest messages at half
+    /// of the room. The inbox sets this itself.
+    pub treats_backlogs_alike: bool,
 }
 
 impl TenantBounds {
@@ -46,10 +49,10 @@ impl TenantBounds {
             subscriptions: self
                 .subscriptions
                 .map(|bound| rest(bound, others.subscriptions)),
-            share_members: self.share_members,
             queue_bytes: self
                 .queue_bytes
                 .map(|bound| rest(bound, others.queue_bytes)),
+            ..self
         }
     }
 
@@ -61,13 +64,14 @@ impl TenantBounds {
             .optional_varint(self.queue_bytes);
     }
 
-    pub(crate) fn read(reader: &mut Reader<'_>) -> Option<Self> {
+    pub(crate) fn read(reader: &mut Reader<'_>, treats_backlogs_alike: bool) -> Option<Self> {
         Some(Self {
             connections: reader.optional_varint()?,
             sessions: reader.optional_varint()?,
             subscriptions: reader.optional_varint()?,
             share_members: reader.optional_varint()?,
             queue_bytes: reader.optional_varint()?,
+            treats_backlogs_alike,
         })
     }
 }

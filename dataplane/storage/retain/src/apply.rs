@@ -106,21 +106,22 @@ pub(crate) fn apply_command(
         return Ok((Reply::Erased(erase(rows, tenant)?), None));
     }
     let before = read_figures(rows.get(&Row::Figures.key(tenant))?.as_deref())?;
-    let (command, transit_ms) = match command {
-        Command::Timed { sent_at_ms, put } => (&**put, transit_ms(*sent_at_ms, cx.time_ms)),
-        Command::Put { .. }
-        | Command::PutAll { .. }
-        | Command::PutPart(_)
-        | Command::Clear { .. }
-        | Command::ClearWrittenBy { .. }
-        | Command::Expire
-        | Command::Erase => (command, 0),
+    let (command, tolerance) = if let Command::Replacing { tolerance, put } = command {
+        (&**put, Some(*tolerance))
+    } else {
+        (command, None)
+    };
+    let (command, transit_ms) = if let Command::Timed { sent_at_ms, put } = command {
+        (&**put, transit_ms(*sent_at_ms, cx.time_ms))
+    } else {
+        (command, 0)
     };
     let mut change = Change {
         rows,
         tenant,
         now_ms: cx.time_ms,
         stored_at_ms: cx.time_ms.saturating_sub(transit_ms),
+        tolerance,
         figures: before,
         due_ms: None,
     };
@@ -154,7 +155,7 @@ pub(crate) fn apply_command(
         }
         Command::Expire => change.expire()?,
         // Handled above.
-        Command::Erase | Command::Timed { .. } => Reply::Malformed,
+        Command::Erase | Command::Timed { .. } | Command::Replacing { .. } => Reply::Malformed,
     };
     let due_ms = change.due_ms;
     change.finish(before)?;
@@ -178,6 +179,8 @@ struct Change<'a> {
     now_ms: u64,
     /// Messages count as stored since then, so that their time in transit counts against their expiry.
     stored_at_ms: u64,
+    /// See [`Command::Replacing`].
+    tolerance: Option<u64>,
     figures: TenantFigures,
     due_ms: Option<u64>,
 }
@@ -226,6 +229,9 @@ impl Change<'_> {
         let before = self.rows.get(&key)?;
         let before_cost = before.as_ref().map(|value| cost(path, value));
         if !self.has_room(bounds, before_cost, cost(path, &value)) {
+            if self.tolerance.is_some() {
+                self.remove(path)?;
+            }
             return Ok(Some(PutOutcome::Full));
         }
         let replaced = before.is_some();
@@ -256,7 +262,8 @@ impl Change<'_> {
             .saturating_sub(freed)
             .saturating_add(cost);
         let messages_fit = before.is_some() || self.figures.messages < bounds.messages_max;
-        let bytes_fit = bytes <= bounds.bytes_max || cost <= freed;
+        let tolerance = before.and(self.tolerance).unwrap_or_default();
+        let bytes_fit = bytes.saturating_sub(tolerance) <= bounds.bytes_max || cost <= freed;
         messages_fit && bytes_fit
     }
 

@@ -31,6 +31,7 @@ const TIMED: u8 = 35;
 const PUT_COUNTED: u8 = 36;
 const CLEAR_COUNTED: u8 = 37;
 const CLEAR_WRITTEN_BY: u8 = 38;
+const REPLACING: u8 = 39;
 
 /// What [`Command::PutPart`] begins with.
 pub(crate) const PUT_PART_PREFIX: [u8; 2] = [FORM, PUT_PART];
@@ -66,6 +67,9 @@ pub(crate) enum Command<'a> {
     Erase,
     /// A put of messages that expire, with the Unix time in milliseconds at which it was sent.
     Timed { sent_at_ms: u64, put: Box<Self> },
+    /// A put, timed or not, that leaves no topic with its former message. A replacement may exceed the bound by so many bytes.
+    /// Beyond that, the former message is removed. It needs level 7.
+    Replacing { tolerance: u64, put: Box<Self> },
 }
 
 impl<'a> Command<'a> {
@@ -113,6 +117,7 @@ impl<'a> Command<'a> {
                 out.u8(ERASE);
             }
             Self::Timed { sent_at_ms, put } => put.write(out.u8(TIMED).u64(*sent_at_ms)),
+            Self::Replacing { tolerance, put } => put.write(out.u8(REPLACING).varint(*tolerance)),
         }
     }
 
@@ -122,9 +127,11 @@ impl<'a> Command<'a> {
             Self::Clear { .. } | Self::ClearWrittenBy { .. } | Self::Expire | Self::Erase => {
                 DiskUse::Frees
             }
-            Self::Put { .. } | Self::PutAll { .. } | Self::PutPart(_) | Self::Timed { .. } => {
-                DiskUse::Stores
-            }
+            Self::Put { .. }
+            | Self::PutAll { .. }
+            | Self::PutPart(_)
+            | Self::Timed { .. }
+            | Self::Replacing { .. } => DiskUse::Stores,
         }
     }
 
@@ -135,13 +142,23 @@ impl<'a> Command<'a> {
             return None;
         }
         let command = match reader.u8()? {
-            TIMED => Self::Timed {
-                sent_at_ms: reader.u64()?,
-                put: Box::new(Self::read_fields(reader.u8()?, &mut reader)?),
+            REPLACING => Self::Replacing {
+                tolerance: reader.varint()?,
+                put: Box::new(Self::read_timed(reader.u8()?, &mut reader)?),
             },
-            kind => Self::read_fields(kind, &mut reader)?,
+            kind => Self::read_timed(kind, &mut reader)?,
         };
         reader.end(command)
+    }
+
+    fn read_timed(kind: u8, reader: &mut Reader<'a>) -> Option<Self> {
+        match kind {
+            TIMED => Some(Self::Timed {
+                sent_at_ms: reader.u64()?,
+                put: Box::new(Self::read_fields(reader.u8()?, reader)?),
+            }),
+            _ => Self::read_fields(kind, reader),
+        }
     }
 
     fn read_fields(kind: u8, reader: &mut Reader<'a>) -> Option<Self> {

@@ -23,6 +23,8 @@ pub struct PutRequest {
     pub writer: PrincipalId,
     /// The limits of the tenant.
     pub bounds: RetainBounds,
+    /// Its publisher has waited until there was room. So it is stored, also if others have taken that room meanwhile.
+    pub has_room: bool,
     /// Set for a QoS 2 message of a persistent session: if the client sends it again, nothing
     /// changes.
     pub origin: Option<PublishOrigin>,
@@ -32,6 +34,13 @@ pub struct PutRequest {
 pub const PUTS_MAX: usize = 64;
 
 impl PutRequest {
+    pub(crate) const fn enforced_bounds(&self) -> RetainBounds {
+        match self.has_room {
+            true => RetainBounds::NONE,
+            false => self.bounds,
+        }
+    }
+
     /// Whether the message can be stored with the command of others, as
     /// [`Retain::submit_puts`](crate::Retain::submit_puts) does it.
     pub fn can_share_a_command(&self) -> bool {
@@ -49,6 +58,17 @@ pub struct RetainBounds {
 }
 
 impl RetainBounds {
+    /// No tenant reaches these.
+    const NONE: Self = Self {
+        messages_max: u64::MAX,
+        bytes_max: u64::MAX,
+    };
+
+    /// The bytes by which the replacement of a topic's message may exceed the limit.
+    pub const fn tolerance(self) -> u64 {
+        self.bytes_max / 8
+    }
+
     /// What is left for one partition, if the others have so much.
     pub(crate) const fn without(self, others: TenantFigures) -> Self {
         Self {

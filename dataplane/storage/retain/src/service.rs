@@ -20,16 +20,18 @@ use tessera_store_base::payloads::{Payloads, Upload};
 use tessera_store_base::{
     DueTenants, ExpiryRound, PartitionFigures, by_partition, try_each_finished,
 };
-use tessera_tenancy::{PrincipalId, TenantId};
+use tessera_tenancy::{ClusterLevel, PrincipalId, TenantId};
 use tokio::sync::watch;
 
 use crate::apply::Machine;
-use crate::body::{DAMAGED, decode_value, encode_body, encode_large_body};
+use crate::body::{DAMAGED, decode_value, encode_body, encode_large_body, large_payload_in};
 use crate::command::{Command, PUT_PART_PREFIX, Reply};
 use crate::error::PutError;
 use crate::keys::Row;
 use crate::lookup::Lookup;
-use crate::message::{MatchCursor, Matches, PutOutcome, PutRequest, RetainBounds, TenantFigures};
+use crate::message::{
+    MatchCursor, Matches, PutOutcome, PutRequest, RetainBounds, RetainedMessage, TenantFigures,
+};
 use crate::path::path_of;
 use crate::publisher::{Origin, counted_max};
 use crate::search::{PageQuery, Search};
@@ -212,7 +214,14 @@ impl Retain {
             };
             submitted.reply().map_ok(|reply| (reply, positions))
         };
+        // A command has one pair of bounds.
+        let by_bounds = |(partition, positions): (TenantId, Vec<usize>)| {
+            let runs = positions
+                .chunk_by(|a, b| requests[*a].enforced_bounds() == requests[*b].enforced_bounds());
+            Vec::from_iter(runs.map(|run| (partition, run.to_vec())))
+        };
         let submitted: Vec<_> = by_partition(tenant, requests.len(), partition_at)
+            .flat_map(by_bounds)
             .map(submit)
             .collect();
         let mut outcomes = vec![PutOutcome::Known; requests.len()];
@@ -270,7 +279,7 @@ impl Retain {
             };
             Command::Put {
                 path: &path,
-                bounds: self.bounds_in(tenant, request.bounds),
+                bounds: self.bounds_in(tenant, request.enforced_bounds()),
                 body: &body,
                 origin,
             }
@@ -290,7 +299,7 @@ impl Retain {
             bounds: requests
                 .first()
                 .map_or_else(RetainBounds::default, |first| {
-                    self.bounds_in(tenant, first.bounds)
+                    self.bounds_in(tenant, first.enforced_bounds())
                 }),
             messages: messages.collect(),
         };
@@ -321,6 +330,18 @@ impl Retain {
                 Command::Timed { sent_at_ms, put }
             }
             None => command,
+        };
+        let is_put = !matches!(command, Command::Clear { .. });
+        let command = match requests.first() {
+            Some(first)
+                if is_put && self.store.level().allows(ClusterLevel::KEEPS_ACKNOWLEDGED) =>
+            {
+                Command::Replacing {
+                    tolerance: first.bounds.tolerance(),
+                    put: Box::new(command),
+                }
+            }
+            Some(_) | None => command,
         };
         self.fences.submit(tenant, (&command).into())
     }
@@ -384,6 +405,18 @@ impl Retain {
         topic: &TopicName,
         now_ms: u64,
     ) -> Result<Option<PrincipalId>, ReadError> {
+        let writer = |retained: RetainedMessage, _: &[u8]| retained.writer;
+        self.read_topic(tenant, topic, now_ms, writer).await
+    }
+
+    /// `of` gets the topic's message, and its stored value.
+    async fn read_topic<T>(
+        &self,
+        tenant: TenantId,
+        topic: &TopicName,
+        now_ms: u64,
+        of: fn(RetainedMessage, &[u8]) -> T,
+    ) -> Result<Option<T>, ReadError> {
         let (tenant, path) = (tenant.partition_of(topic.as_bytes()), path_of(topic));
         let key = Row::Message { path: &path }.key(tenant);
         let read = |rows: &dyn Rows| {
@@ -391,10 +424,26 @@ impl Retain {
                 return Ok(None);
             };
             let message = decode_value(topic.clone(), &value, now_ms).ok_or(DAMAGED)?;
-            Ok(message.map(|message| message.writer))
+            Ok(message.map(|message| of(message, &value)))
         };
         let query = || Query::key(key.clone());
         self.store.query(tenant, Freshness::Seen, query, read).await
+    }
+
+    /// The bytes of the topic, properties and payload of a topic's message. `None`: it has none.
+    pub async fn bytes_of(
+        &self,
+        tenant: TenantId,
+        topic: &TopicName,
+        now_ms: u64,
+    ) -> Result<Option<usize>, ReadError> {
+        let bytes = |retained: RetainedMessage, value: &[u8]| match large_payload_in(value) {
+            Some(large) => {
+                retained.message.body_bytes() - retained.message.payload.len() + large.bytes()
+            }
+            None => retained.message.body_bytes(),
+        };
+        self.read_topic(tenant, topic, now_ms, bytes).await
     }
 
     /// The same page as [`matching`](Self::matching), if one step is enough to find it and it has no large message; otherwise `None`. It runs on the caller's

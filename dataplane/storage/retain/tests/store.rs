@@ -126,6 +126,7 @@ fn request(topic: &str, payload: &str, expiry_seconds: Option<u32>) -> PutReques
         sent_at_ms: None,
         writer: WRITER,
         bounds: RetainBounds::default(),
+        has_room: false,
         origin: None,
     }
 }
@@ -234,6 +235,7 @@ async fn puts_of_one_topic_take_effect_in_the_order_of_the_calls() {
             sent_at_ms: None,
             writer: WRITER,
             bounds: RetainBounds::default(),
+            has_room: false,
             origin: None,
         };
         waits.push(node.retain().submit_put(tenant(1), &request));

@@ -28,8 +28,9 @@ use crate::connection::session::rights::end_behind;
 use crate::connection::{End, Serving, Session};
 use crate::metrics::DropReason;
 use crate::outbox::{EndReason, HeldMessage, Position};
+use crate::publish::room::reserve_if_full;
 use crate::state::FrontendState;
-use crate::store_bounds::{limit_of, queue_bounds};
+use crate::store_bounds::{lets_publishers_wait, limit_of, queue_bounds};
 use crate::tenant::publisher_rights::RightsUnreadable;
 use crate::tenant::retained_in_flight::Mark;
 
@@ -333,7 +334,7 @@ impl Session {
             retain: false,
             ..retained.message
         };
-        let request = InsertRequest {
+        let mut request = InsertRequest {
             waited: waited(&message, sending.expires_at, state.clock.now()),
             now_ms: state.environment.now_ms(),
             message,
@@ -353,8 +354,13 @@ impl Session {
         let Some(again) = self.replay.begin_queueing(topic) else {
             return;
         };
-        let submitted = state.inbox.submit_insert(self.tenant.id, &request);
         let (outbox, fits_empty_queue) = (Arc::clone(&self.outbox), request.fits_empty_queue());
+        if lets_publishers_wait(&self.tenant.limits)
+            && let Some(reserve) = reserve_if_full(state, &self.tenant)
+        {
+            request.bounds.bytes_max = request.bounds.bytes_max.min(reserve);
+        }
+        let submitted = state.inbox.submit_insert(self.tenant.id, &request);
         self.completions.push(async move {
             match async { submitted?.await }.await.as_deref() {
                 // The client makes room in its own queue, but not in those of others.
@@ -381,7 +387,7 @@ impl Session {
 const fn bounds_for_retained(bounds: QueueBounds) -> QueueBounds {
     let overflow = match bounds.overflow {
         OverflowPolicy::DropOldest => OverflowPolicy::DropOldest,
-        OverflowPolicy::DropNewest | OverflowPolicy::RefusePublisher => {
+        OverflowPolicy::DropNewest | OverflowPolicy::RefusePublisher | OverflowPolicy::Exceed => {
             OverflowPolicy::RefusePublisher
         }
     };

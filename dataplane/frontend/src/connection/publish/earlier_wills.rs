@@ -36,8 +36,11 @@ async fn publish_until_done(
     let until = Instant::now() + RETRY_FOR;
     loop {
         let error = match publish_earlier(state, session).await {
-            // A client must be able to take its messages while the disk is full, because that makes room.
-            Ok(()) | Err(WillError::Deliver(DeliveryError::Refused(Refused::DiskFull))) => {
+            // A client must be able to take its messages while the disk or its tenant is full, because that makes room.
+            Ok(())
+            | Err(WillError::Deliver(DeliveryError::Refused(
+                Refused::DiskFull | Refused::QueueFull(..),
+            ))) => {
                 return Ok(());
             }
             Err(error) => error,

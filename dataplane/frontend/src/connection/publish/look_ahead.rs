@@ -7,6 +7,7 @@ use super::{Admission, ReceivedPublish};
 use crate::clock::expiry_of;
 use crate::connection::session::rate::Pause;
 use crate::connection::{End, Serving, Session, Step};
+use crate::store_bounds::cost_of;
 
 /// What was taken.
 pub(super) struct LookAhead {
@@ -82,9 +83,15 @@ impl Serving {
             let Event::Publish(publish) = event else {
                 return Ok(NextPacket::Checked(event));
             };
-            if !can_join(&mut self.session, &publish) {
+            if !self.has_room(&publish) || !can_join(&mut self.session, &publish) {
                 return Ok(NextPacket::Checked(Event::Publish(publish)));
             }
+            // Its copies are spent later, and the next message must not find this room again.
+            self.session
+                .tenant
+                .room
+                .queues
+                .spend(cost_of(&publish.message));
             let received = ReceivedPublish {
                 expires_at: expiry_of(&publish.message, self.now),
                 publish,

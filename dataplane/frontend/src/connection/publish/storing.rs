@@ -177,7 +177,7 @@ async fn until_disk_has_room(mut disk: watch::Receiver<DiskState>) -> PublishErr
     DeliveryError::store(&Refused::DiskFull).into()
 }
 
-fn refusal_of(refused: &Refused) -> PublishOutcome {
+pub(super) fn refusal_of(refused: &Refused) -> PublishOutcome {
     let code = match refused {
         Refused::QueueFull(full, _) | Refused::RetainedFull(full) => {
             return PublishOutcome::full(refused.to_string(), full.of.name(), full.max);

@@ -7,7 +7,7 @@ use crate::connection::{End, Serving};
 
 impl Serving {
     /// Carries out all waiting requests. A reply that cannot be sent is no error: its caller has stopped waiting.
-    pub(super) async fn handle_mailbox_requests(&mut self) -> Result<(), End> {
+    pub(crate) async fn handle_mailbox_requests(&mut self) -> Result<(), End> {
         for request in self.state.mailboxes.take(&self.session.outbox) {
             match request {
                 MailboxRequest::Filters(reply) => {

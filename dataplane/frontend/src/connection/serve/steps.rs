@@ -43,6 +43,7 @@ impl Serving {
             Step::Pause { publish, pause } => {
                 return Box::pin(self.wait_for_rate(publish, pause)).await;
             }
+            Step::WaitForRoom(publish) => return Box::pin(self.wait_for_room(publish)).await,
             Step::CatchUp => Box::pin(self.catch_up()).await?,
             Step::PublishQos2(publish) => return Box::pin(self.publish_qos2(publish)).await,
             Step::FanOut(first) if first.may_interleave => {

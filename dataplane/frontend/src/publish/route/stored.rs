@@ -10,15 +10,15 @@ use futures_util::FutureExt as _;
 use tessera_dist::Receiver;
 use tessera_events::{Event, Sampled};
 use tessera_inbox::{
-    InsertError, InsertOutcome, InsertRequest, PublishOrigin, SHARED_TARGETS_MAX, Target,
-    WillNumber,
+    InsertError, InsertOutcome, InsertRequest, PublishOrigin, QueueBounds, SHARED_TARGETS_MAX,
+    Target, WillNumber,
 };
 use tessera_mqtt::Qos;
 use tessera_retain::{PUTS_MAX, PutError, PutOutcome, PutRequest};
 use tessera_tenancy::LimitCode;
 use tokio::sync::oneshot;
 
-use self::spending::{cost_of, spend};
+use self::spending::spend;
 use super::Walk;
 use super::backlog::{count_for_ended_sessions, count_not_stored, drive, is_unawaited};
 use super::share::give_to_group;
@@ -26,8 +26,11 @@ use crate::clock::waited;
 use crate::diagnostics::Affected;
 use crate::metrics::DropReason;
 use crate::outbox::full::Full;
+use crate::publish::room::bounds_for_qos0;
 use crate::state::FrontendState;
-use crate::store_bounds::{STORED_BYTES_MIN, queue_bounds, retain_bounds};
+use crate::store_bounds::{
+    STORED_BYTES_MIN, cost_of, lets_publishers_wait, queue_bounds, retain_bounds,
+};
 use crate::tenant::Tenant;
 use crate::tenant::allowance::Total;
 use crate::tenant::retained_in_flight::{RetainedPublish, RetainedPut};
@@ -96,8 +99,10 @@ impl Walk<'_> {
         } else if !self.submit_qos0() {
             return;
         }
+        let bytes = copies * cost_of(&self.publication.message);
+        self.tenant.room.queues.spend(bytes);
+        self.tenant.room.backlogs.spend(bytes);
         if self.tenant.id.is_spread() {
-            let bytes = copies * cost_of(&self.publication.message);
             spend(self.state, self.tenant, Total::SessionBytes, bytes);
         }
     }
@@ -105,7 +110,7 @@ impl Walk<'_> {
     #[inline(never)]
     fn submit_copies(&mut self) {
         let (state, tenant) = (self.state, self.tenant);
-        let request = self.insert_request();
+        let request = self.insert_request(queue_bounds(&tenant.limits, self.publication.refusable));
         let fallbacks = std::mem::take(&mut self.fan_out.fallbacks);
         let send = |requests| send_inserts(state, tenant, requests);
         if fallbacks.is_empty()
@@ -143,12 +148,14 @@ impl Walk<'_> {
     fn submit_qos0(&mut self) -> bool {
         let (state, tenant) = (self.state, self.tenant);
         let is_will = self.publication.origin.is_some();
-        if !is_will && state.inbox.is_congested(tenant.id) {
+        let bounds = bounds_for_qos0(state, tenant);
+        let Some(bounds) = bounds.filter(|_| is_will || !state.inbox.is_congested(tenant.id))
+        else {
             let targets = std::mem::take(&mut self.fan_out.inboxes);
             count_not_stored(tenant, &self.publication.message.topic, &targets);
             return false;
-        }
-        let mut request = self.insert_request();
+        };
+        let mut request = self.insert_request(bounds);
         // Otherwise each waiting message could keep a whole read buffer.
         request.message = request.message.detached();
         let send = |requests| send_inserts(state, tenant, requests);
@@ -167,7 +174,7 @@ impl Walk<'_> {
         true
     }
 
-    fn insert_request(&mut self) -> InsertRequest {
+    fn insert_request(&mut self, bounds: QueueBounds) -> InsertRequest {
         let publication = self.publication;
         self.fan_out.routed.stored_copies += self.fan_out.inboxes.len();
         let names = self.stamped_as;
@@ -178,7 +185,7 @@ impl Walk<'_> {
             waited: waited(&publication.message, publication.expires_at, self.now),
             writer: publication.writer,
             stamp: names.map(|names| self.new_stamp(names, is_qos0).into_bytes().into()),
-            bounds: queue_bounds(&self.tenant.limits, publication.refusable),
+            bounds,
             origin: publication.origin.clone(),
             targets: std::mem::take(&mut self.fan_out.inboxes),
         }
@@ -188,8 +195,9 @@ impl Walk<'_> {
     /// wait for it.
     pub(super) fn retain(&mut self, publish: RetainedPublish) {
         self.submit_retained(publish);
+        let bytes = cost_of(&self.publication.message);
+        self.tenant.room.retained.spend(bytes);
         if self.tenant.id.is_spread() {
-            let bytes = cost_of(&self.publication.message);
             spend(self.state, self.tenant, Total::RetainedMessages, 1);
             spend(self.state, self.tenant, Total::RetainedBytes, bytes);
         }
@@ -204,6 +212,9 @@ impl Walk<'_> {
             sent_at_ms: publication.expires_at.map(|_| state.environment.now_ms()),
             writer: publication.writer,
             bounds: retain_bounds(&tenant.limits),
+            has_room: self.fan_out.can_wait
+                && publication.message.qos > Qos::AtMostOnce
+                && lets_publishers_wait(&tenant.limits),
             origin: publication.origin.as_ref().map(origin_for_retain),
         };
         let size = Size {

@@ -25,6 +25,7 @@ async fn store(harness: &Harness, tenant: u8, messages: impl IntoIterator<Item =
         sent_at_ms: None,
         writer: credential_id(tenant, "one").into(),
         bounds: RetainBounds::default(),
+        has_room: false,
         origin: None,
     });
     for some in requests.collect::<Vec<_>>().chunks(PUTS_MAX) {

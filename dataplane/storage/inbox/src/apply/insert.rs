@@ -25,7 +25,7 @@ use crate::incidents::QueueIncident;
 use crate::integration::is_consumer;
 use crate::keys::{Row, integration_of, shared_queue_name};
 use crate::partition::{Review, is_foreign};
-use crate::queue::{InsertOutcome, OverflowPolicy, SHARED_TARGETS_MAX};
+use crate::queue::{InsertOutcome, OverflowPolicy, QueueBounds, SHARED_TARGETS_MAX};
 use crate::reply::Reply;
 use crate::rows::{Presence, Progress, SessionRow};
 use crate::will::WILL_PUBLISH;
@@ -130,7 +130,7 @@ fn ensure_shared_queues(change: &mut Change<'_>, insert: &Insert<'_>) -> Result<
     Ok(())
 }
 
-/// Whether the queue belongs to an integration. Such a queue refuses no publisher, whatever the tenant's setting.
+/// Whether the queue belongs to an integration.
 fn is_backlog(insert: &Insert<'_>, queue: &[u8]) -> bool {
     is_stamped(insert.body) && integration_of(queue).is_some()
 }
@@ -220,7 +220,9 @@ fn refused(
     is_stored: &dyn Fn(&[u8]) -> bool,
 ) -> Result<Option<Vec<InsertOutcome>>, RowError> {
     match insert.bounds.overflow {
-        OverflowPolicy::DropOldest | OverflowPolicy::DropNewest => return Ok(None),
+        OverflowPolicy::DropOldest | OverflowPolicy::DropNewest | OverflowPolicy::Exceed => {
+            return Ok(None);
+        }
         OverflowPolicy::RefusePublisher => {}
     }
     let room = Room::new(&insert.bounds, queued_len(insert.body));
@@ -236,7 +238,8 @@ fn refused(
             outcomes.push(InsertOutcome::NoSubscription);
             continue;
         };
-        let may_refuse = !is_backlog(insert, &recipient.name);
+        let may_refuse =
+            change.bounds.treats_backlogs_alike || !is_backlog(insert, &recipient.name);
         let copies = copies.entry(recipient.name).or_default();
         let room = room.of_queue(change, &recipient.row, all_copies - *copies);
         outcomes.push(
@@ -386,12 +389,22 @@ impl Insertion<'_> {
         recipient: &mut Recipient<'_>,
         room: &Room,
     ) -> Result<InsertOutcome, RowError> {
-        let room = room.of_backlog(change, &recipient.row);
-        // Messages in a transfer reach their target anyway, so they must not count as dropped.
-        let overflow = match open_transfer(change, &recipient.name, &recipient.row)? {
-            None => OverflowPolicy::DropOldest,
-            Some(_) => OverflowPolicy::DropNewest,
+        let (room, mut overflow) = match change.bounds.treats_backlogs_alike {
+            true => (
+                room.of_queue(change, &recipient.row, 0),
+                self.insert.bounds.overflow,
+            ),
+            false => (
+                room.of_backlog(change, &recipient.row),
+                OverflowPolicy::DropOldest,
+            ),
         };
+        // Messages in a transfer reach their target anyway, so they must not count as dropped.
+        if overflow == OverflowPolicy::DropOldest
+            && open_transfer(change, &recipient.name, &recipient.row)?.is_some()
+        {
+            overflow = OverflowPolicy::DropNewest;
+        }
         let outcome = self.store_in(change, recipient, room, overflow)?;
         if let InsertOutcome::Overflowed { dropped, stored } = outcome {
             // A consumer may still deliver its oldest messages. They count when it settles them.
@@ -412,7 +425,11 @@ impl Insertion<'_> {
         room: Room,
         overflow: OverflowPolicy,
     ) -> Result<InsertOutcome, RowError> {
-        let row = &mut recipient.row;
+        let (row, limits) = (&mut recipient.row, room);
+        let room = match overflow == OverflowPolicy::Exceed {
+            true => Room::new(&QueueBounds::NONE, 0),
+            false => room,
+        };
         let reached = room.reached(row, 0);
         if let Some(outcome) = Self::refuse_if_full(overflow, &room, row) {
             if let (Some(bound), InsertOutcome::Overflowed { .. }) = (reached, outcome) {
@@ -446,7 +463,7 @@ impl Insertion<'_> {
                 QueueIncident::Overflowed(bound),
                 lost.into(),
             );
-        } else if let Some((bound, usage)) = room.became_nearly_full(&recipient.row) {
+        } else if let Some((bound, usage)) = limits.became_nearly_full(&recipient.row) {
             change.report(&recipient.name, QueueIncident::NearlyFull(bound), usage);
         }
         Ok(match lost {
@@ -464,6 +481,7 @@ impl Insertion<'_> {
     ) -> Option<InsertOutcome> {
         let full = room.reached(row, 0)?;
         match overflow {
+            OverflowPolicy::Exceed => None,
             OverflowPolicy::DropOldest if room.can_ever_fit() => None,
             OverflowPolicy::DropOldest | OverflowPolicy::DropNewest => {
                 Some(InsertOutcome::Overflowed {

@@ -164,7 +164,9 @@ impl Seen {
                 index: batch.index,
                 chunk: reference.chunk,
             };
-            self.bodies.push((block, reference.offset, reference.len));
+            if !reference.is_discarded() {
+                self.bodies.push((block, reference.offset, reference.len));
+            }
             let queued = self.queued.entry(owned_life(of)).or_default();
             queued.push((sequence, u64::from(reference.len)));
         }

@@ -61,8 +61,7 @@ impl Room {
         }
     }
 
-    /// The same for a queue of an integration, which takes no more of the tenant's bytes than it leaves free. So targets that are
-    /// down leave room for devices and for other integrations, however many they are.
+    /// The same for a queue of an integration in a command below level 7. It takes no more of the tenant's bytes than it leaves free.
     pub(super) fn of_backlog(self, change: &Change<'_>, row: &SessionRow) -> Self {
         Self {
             tenant_bytes_max: self.of_queue(change, row, 0).tenant_bytes_max / 2,
@@ -123,7 +122,7 @@ pub(super) fn drop_queued(
     let Some(mut row) = row.filter(is_meant) else {
         return Ok(Reply::Stale);
     };
-    let sent_below = row.sent_below;
+    let (cursor, sent_below) = (row.cursor, row.sent_below);
     if row.presence == Presence::Online {
         match request.owner.filter(|owner| owner.epoch == row.epoch) {
             Some(owner) => row.sent_below = sent_below.max(owner.sent_below),
@@ -134,7 +133,7 @@ pub(super) fn drop_queued(
     let mut rows_left = REMOVED_ROWS_MAX;
     let count = make_room(change, request.client, &mut row, &room, &mut rows_left)?;
     row.sent_below = sent_below;
-    if count > 0 {
+    if row.cursor > cursor {
         change.put_session(request.client, &row);
     }
     // Consumers settle their own drops, and dead letters are deleted this way.
@@ -176,7 +175,7 @@ pub(super) fn make_room(
     room: &Room,
     rows_left: &mut usize,
 ) -> Result<u32, RowError> {
-    let mut dropped = 0_u32;
+    let (mut dropped, cursor) = (0_u32, row.cursor);
     // Usually the first batch is enough. So this reads one first, then more each time.
     let mut batches = 1;
     while !room.fits(row) && *rows_left > 0 && !change.is_step_full() {
@@ -200,7 +199,7 @@ pub(super) fn make_room(
         }
         batches *= 2;
     }
-    if dropped > 0 {
+    if row.cursor > cursor {
         change.note_queue_change(client);
     }
     Ok(dropped)
@@ -230,7 +229,7 @@ fn drop_from_batch(
         row.cursor = sequence + 1;
         row.queue_bytes = row.queue_bytes.saturating_sub(u64::from(reference.len));
         change.count_out(reference.len);
-        dropped += 1;
+        dropped += u32::from(!reference.is_discarded());
     }
     Ok(dropped)
 }

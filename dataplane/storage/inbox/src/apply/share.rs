@@ -179,7 +179,9 @@ pub(super) fn take(change: &mut Change<'_>, take: &TakeShared<'_>) -> Result<Rep
                 delivery: &delivery_to_member(reference.delivery, terms, filter),
                 ..reference
             };
-            change.append(fence.client, &mut member, entry_of(&batch), reference, None)?;
+            if !reference.is_discarded() {
+                change.append(fence.client, &mut member, entry_of(&batch), reference, None)?;
+            }
             queue.cursor = sequence + 1;
             queue.queue_bytes = queue.queue_bytes.saturating_sub(u64::from(reference.len));
             change.count_out(reference.len);
@@ -211,6 +213,7 @@ pub(super) fn return_batch(
     let (of, mut lost) = (row.prefix(client), 0);
     for (sequence, reference) in batch.numbered(last) {
         if sequence < row.cursor
+            || reference.is_discarded()
             || return_message(change, client, row, sequence, (batch, reference))?
         {
             continue;
@@ -232,7 +235,7 @@ pub(super) fn pass_on_batch(
     (name, queue): (&[u8], &mut SessionRow),
 ) -> Result<(), RowError> {
     for (sequence, reference) in batch.numbered(last) {
-        if sequence >= ended.cursor {
+        if sequence >= ended.cursor && !reference.is_discarded() {
             change.append(name, queue, entry_of(batch), reference, None)?;
             change.note_moved();
         }
@@ -294,7 +297,7 @@ fn return_from(
     for (key, value) in &page.rows {
         let (last, batch) = decoded(read_batch(key, value), "batch")?;
         for (sequence, reference) in batch.numbered(last) {
-            if sequence < from {
+            if sequence < from || reference.is_discarded() {
                 continue;
             }
             if change.is_step_full() {

@@ -2,6 +2,7 @@
 
 mod backlog;
 mod backups;
+mod discarding;
 mod dropping;
 mod event_log;
 mod http;

@@ -17,8 +17,8 @@ use super::fields::{
 };
 use super::subscriptions::{read_some, write_filters, write_remove_ended, write_subscribe};
 use super::{
-    Acknowledged, Attach, Command, DropQueued, Fence, Insert, IntegrationCommand, LogCommand,
-    NewSubscription, PartitionCommand, Qos2Packet, StoreSession, TakeShared, kind,
+    Acknowledged, Attach, Command, Discard, DropQueued, Fence, Insert, IntegrationCommand,
+    LogCommand, NewSubscription, PartitionCommand, Qos2Packet, StoreSession, TakeShared, kind,
 };
 use crate::bounds::QOS2_STEPS_MAX;
 use crate::rows::Mark;
@@ -58,8 +58,8 @@ impl<'a> Command<'a> {
             return None;
         }
         let command = match reader.u8()? {
-            kind::BOUNDED => {
-                let bounds = TenantBounds::read(&mut reader)?;
+            kind @ (kind::BOUNDED | kind::BOUNDED_ALIKE) => {
+                let bounds = TenantBounds::read(&mut reader, kind == kind::BOUNDED_ALIKE)?;
                 Self::Bounded(Box::new((bounds, read_fields(reader.u8()?, &mut reader)?)))
             }
             kind => read_fields(kind, &mut reader)?,
@@ -97,16 +97,15 @@ impl<'a> Command<'a> {
                 subscriptions,
             } => write_subscribe(out, *fence, subscriptions),
             Self::Unsubscribe { fence, filters } => {
-                write_filters(fence.write(out.u8(kind::UNSUBSCRIBE)), filters);
+                write_of(out, kind::UNSUBSCRIBE, *fence, filters)
             }
-            Self::Confirm { fence, filters } => {
-                write_filters(fence.write(out.u8(kind::CONFIRM)), filters);
-            }
+            Self::Confirm { fence, filters } => write_of(out, kind::CONFIRM, *fence, filters),
             Self::Insert(insert) => insert.write(out.u8(kind::INSERT)),
             Self::InsertAll(inserts) => write_inserts(out, inserts),
             Self::PutPart(part) => part.write(out.u8(kind::PUT_PART)),
             Self::RemoveParts => write_without_fields(out, kind::REMOVE_PARTS),
             Self::DropQueued(request) => request.write(out.u8(kind::DROP_QUEUED)),
+            Self::Discard(request) => request.write(out.u8(kind::DISCARD)),
             Self::TakeShared(take) => take.write(out.u8(kind::TAKE_SHARED)),
             Self::Acknowledge { fence, below } => write_acknowledge(out, *fence, *below),
             Self::AcknowledgeKeepingMarks(one) => write_keeping_marks(out, one),
@@ -152,8 +151,15 @@ impl<'a> Command<'a> {
 }
 
 fn write_bounded(out: &mut Writer, bounds: &TenantBounds, command: &Command<'_>) {
-    bounds.write(out.u8(kind::BOUNDED));
+    bounds.write(out.u8(match bounds.treats_backlogs_alike {
+        true => kind::BOUNDED_ALIKE,
+        false => kind::BOUNDED,
+    }));
     command.write(out);
+}
+
+fn write_of(out: &mut Writer, kind: u8, fence: Fence<'_>, filters: &[&[u8]]) {
+    write_filters(fence.write(out.u8(kind)), filters);
 }
 
 fn write_without_fields(out: &mut Writer, kind: u8) {
@@ -285,6 +291,7 @@ fn read_fields<'a>(kind: u8, reader: &mut Reader<'a>) -> Option<Command<'a>> {
         },
         kind::INSERT => Command::Insert(Insert::read(reader)?),
         kind::DROP_QUEUED => Command::DropQueued(DropQueued::read(reader)?),
+        kind::DISCARD => Command::Discard(Discard::read(reader)?),
         kind::TAKE_SHARED => Command::TakeShared(TakeShared::read(reader)?),
         kind::ACKNOWLEDGE | kind::ACKNOWLEDGE_KEEPING_MARKS => read_acknowledge(kind, reader)?,
         kind::ACKNOWLEDGE_ALL => Command::AcknowledgeAll(read_acknowledged(reader)?),

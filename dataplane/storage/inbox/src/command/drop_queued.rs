@@ -1,6 +1,8 @@
-//! The fields of the command that drops queued messages on request.
+//! The fields of the commands that drop queued messages on request.
 
 use tessera_store_base::{Reader, Writer};
+
+use crate::bounds::DISCARDED_MAX;
 
 /// Fields of [`Command::DropQueued`](super::Command::DropQueued).
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -11,6 +13,15 @@ pub(crate) struct DropQueued<'a> {
     pub(crate) below: u64,
     /// Set if the session's owner sends the command, and fetches nothing until it has the reply.
     pub(crate) owner: Option<PausedOwner>,
+}
+
+/// Fields of [`Command::Discard`](super::Command::Discard).
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub(crate) struct Discard<'a> {
+    pub(crate) client: &'a [u8],
+    pub(crate) incarnation: u64,
+    /// In order, and at most [`DISCARDED_MAX`].
+    pub(crate) sequences: Vec<u64>,
 }
 
 /// How far the owner of a session has come.
@@ -42,6 +53,27 @@ impl<'a> DropQueued<'a> {
                     sent_below: reader.varint()?,
                 }),
             },
+        })
+    }
+}
+
+impl<'a> Discard<'a> {
+    pub(super) fn write(&self, out: &mut Writer) {
+        out.name(self.client).varint(self.incarnation);
+        out.count(self.sequences.len());
+        for sequence in &self.sequences {
+            out.varint(*sequence);
+        }
+    }
+
+    pub(super) fn read(reader: &mut Reader<'a>) -> Option<Self> {
+        let (client, incarnation) = (reader.name()?, reader.varint()?);
+        let count = reader.count().filter(|count| *count <= DISCARDED_MAX)?;
+        let sequences: Vec<u64> = (0..count).map(|_| reader.varint()).collect::<Option<_>>()?;
+        sequences.is_sorted().then_some(Self {
+            client,
+            incarnation,
+            sequences,
         })
     }
 }

@@ -141,6 +141,7 @@ impl<'a> Insert<'a> {
             OverflowPolicy::DropOldest => 0,
             OverflowPolicy::DropNewest => 1,
             OverflowPolicy::RefusePublisher => 2,
+            OverflowPolicy::Exceed => 3,
         });
         out.flag(self.origin.is_some());
         if let Some(origin) = &self.origin {
@@ -164,6 +165,7 @@ impl<'a> Insert<'a> {
                 0 => OverflowPolicy::DropOldest,
                 1 => OverflowPolicy::DropNewest,
                 2 => OverflowPolicy::RefusePublisher,
+                3 => OverflowPolicy::Exceed,
                 _ => return None,
             },
         };

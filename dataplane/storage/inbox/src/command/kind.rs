@@ -26,6 +26,8 @@ pub(super) const REMOVE_ENDED: u8 = 30;
 pub(super) const ERASE: u8 = 32;
 pub(super) const INSERT_ALL: u8 = 33;
 pub(super) const BOUNDED: u8 = 34;
+/// With backlogs that overflow like other queues.
+pub(super) const BOUNDED_ALIKE: u8 = 35;
 pub(super) const ACKNOWLEDGE_ALL: u8 = 72;
 pub(super) const ACKNOWLEDGE_KEEPING_MARKS: u8 = 73;
 pub(super) const PUT_PART: u8 = 40;
@@ -43,6 +45,7 @@ pub(super) const LOG_CLOSE: u8 = 57;
 pub(super) const PUBLISHING_AGAIN: u8 = 70;
 pub(super) const PUBLISH_REFUSED: u8 = 71;
 pub(super) const DROP_QUEUED: u8 = 60;
+pub(super) const DISCARD: u8 = 61;
 pub(super) const LOG_IMPORT: u8 = 58;
 pub(super) const BEGIN_TRANSFER: u8 = 80;
 pub(super) const FINISH_TRANSFER: u8 = 81;

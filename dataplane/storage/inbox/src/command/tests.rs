@@ -13,6 +13,7 @@ use crate::queue::OverflowPolicy;
 #[test]
 fn limits_stand_before_their_command_once() {
     let bounds = TenantBounds {
+        treats_backlogs_alike: false,
         connections: Some(2),
         sessions: Some(3),
         subscriptions: Some(4),

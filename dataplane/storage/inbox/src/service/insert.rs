@@ -21,8 +21,8 @@ use crate::error::InsertError;
 use crate::event_log::PUBLISHER_INCARNATION;
 use crate::keys::shared_queue_name;
 use crate::queue::{
-    InsertOutcome, InsertRequest, OverflowPolicy, SHARED_TARGETS_MAX, SUBSCRIPTION_IDS_MAX,
-    SharedTarget, Target,
+    InsertOutcome, InsertRequest, OverflowPolicy, QueueBounds, SHARED_TARGETS_MAX,
+    SUBSCRIPTION_IDS_MAX, SharedTarget, Target,
 };
 use crate::reply::Reply;
 use crate::will::WillNumber;
@@ -130,7 +130,7 @@ impl Inbox {
                 let target = |at: &usize| self.target(partition, &requests[of], targets[*at].1);
                 Insert {
                     body: bodies.get(of),
-                    bounds: requests[of].bounds,
+                    bounds: self.storable(requests[of].bounds),
                     origin: origin_of(&requests[of], None, true),
                     targets: of_one_request.iter().map(target).collect(),
                 }
@@ -141,12 +141,26 @@ impl Inbox {
                     .chunk_by(|a, b| targets[*a].0 == targets[*b].0)
                     .map(insert),
             );
-            let command = self.bounded(partition, Command::InsertAll(inserts));
+            let command = self.bounded_insert(partition, Command::InsertAll(inserts));
             let proposal = self.inner.fences.submit(partition, (&command).into());
             proposal.map_ok(|reply| (reply, positions))
         };
         let submitted = by_partition(tenant, targets.len(), partition_at).map(submit);
         outcomes(submitted.collect(), targets.len())
+    }
+
+    /// Below level 7, the same is stored without bounds. Only the warning of a nearly full queue is missing then.
+    fn storable(&self, bounds: QueueBounds) -> QueueBounds {
+        match bounds.overflow == OverflowPolicy::Exceed && !self.has_level_7() {
+            true => QueueBounds::NONE,
+            false => bounds,
+        }
+    }
+
+    fn bounded_insert<'a>(&self, partition: TenantId, insert: Command<'a>) -> Command<'a> {
+        let mut bounds = self.bounds_in(partition, &insert).unwrap_or_default();
+        bounds.treats_backlogs_alike = self.has_level_7();
+        Command::Bounded(Box::new((bounds, insert)))
     }
 
     /// Whether the payload is stored apart from the commands of its message.
@@ -170,11 +184,11 @@ impl Inbox {
         let targets = targets.collect();
         let insert = Insert {
             body,
-            bounds: request.bounds,
+            bounds: self.storable(request.bounds),
             origin,
             targets,
         };
-        Submission::from(&self.bounded(tenant, Command::Insert(insert)))
+        Submission::from(&self.bounded_insert(tenant, Command::Insert(insert)))
     }
 
     fn target<'a>(
@@ -346,7 +360,9 @@ fn parts(request: &InsertRequest, mut positions: Vec<usize>) -> Vec<Part> {
     }
     let targets_max = match request.bounds.overflow {
         OverflowPolicy::DropOldest => DROPPING_TARGETS_MAX,
-        OverflowPolicy::DropNewest | OverflowPolicy::RefusePublisher => TARGETS_MAX,
+        OverflowPolicy::DropNewest | OverflowPolicy::RefusePublisher | OverflowPolicy::Exceed => {
+            TARGETS_MAX
+        }
     };
     let cuts = cut(&positions, &request.targets, targets_max);
     let last = cuts.len();

@@ -1,10 +1,14 @@
 //! Measures queues, and reads and drops their messages, for others than their owners.
 
+mod discard;
 mod evict;
+
+pub use discard::{Discarded, Unpromised};
 
 use std::ops::Range;
 use std::time::Duration;
 
+use futures_util::future::try_join_all;
 use tessera_mqtt::{ClientId, FilterSpec};
 use tessera_shard::{Freshness, Query, ReadError, Rows};
 use tessera_tenancy::TenantId;
@@ -17,6 +21,7 @@ use crate::attached::SessionRef;
 use crate::command::{Command, DropQueued, PausedOwner};
 use crate::error::SessionError;
 use crate::keys::{Row, shared_queue_name};
+use crate::queue::QueueUse;
 use crate::queue_search::{FoundQueues, QueueSearch, place_of, read_position};
 use crate::queue_walk::{LISTED, QueuePage, QueueWalk, live_session};
 use crate::reply::Reply;
@@ -61,6 +66,44 @@ impl Queues<'_> {
             .inbox
             .session_row(tenant.partition_of(client), client, Freshness::Seen);
         Ok(row.await?.map_or(0, |row| row.queue_bytes))
+    }
+
+    /// What a client's queue holds. [`QueueUse::tenant_bytes`] is not set.
+    pub async fn use_of_session(
+        self,
+        tenant: TenantId,
+        client: &ClientId,
+    ) -> Result<QueueUse, ReadError> {
+        let client = client.as_bytes();
+        self.use_in([tenant.partition_of(client)], client).await
+    }
+
+    /// The same for a shared subscription, in all partitions together.
+    pub async fn use_of_share(
+        self,
+        tenant: TenantId,
+        filter: &FilterSpec,
+    ) -> Result<QueueUse, ReadError> {
+        let name = shared_queue_name(filter.to_string().as_bytes());
+        self.use_in(tenant.partitions(), &name).await
+    }
+
+    async fn use_in(
+        self,
+        partitions: impl IntoIterator<Item = TenantId>,
+        name: &[u8],
+    ) -> Result<QueueUse, ReadError> {
+        let read = |partition| self.inbox.session_row(partition, name, Freshness::Seen);
+        let mut sum = QueueUse::default();
+        for row in try_join_all(partitions.into_iter().map(read))
+            .await?
+            .iter()
+            .flatten()
+        {
+            sum.messages += row.queue_messages();
+            sum.bytes += row.queue_bytes;
+        }
+        Ok(sum)
     }
 
     /// The sequence number of the oldest message in a client's queue, or in that of its shared subscription. `None`: the
@@ -187,7 +230,7 @@ impl Queues<'_> {
             below: wanted_below.min(row.cursor + REMOVED_MAX as u64),
             owner: owner.and_then(|session| self.paused_owner(session, &row)),
         };
-        let mut dropped = 0;
+        let (mut dropped, mut reached) = (0, row.cursor);
         loop {
             let reply = self
                 .inbox
@@ -205,7 +248,7 @@ impl Queues<'_> {
                 return Err(refusal(&reply));
             };
             dropped += u64::from(count);
-            if cursor >= request.below || count == 0 {
+            if cursor >= request.below || std::mem::replace(&mut reached, cursor) == cursor {
                 return Ok(Some(Dropped {
                     count: dropped,
                     remaining: next - cursor,

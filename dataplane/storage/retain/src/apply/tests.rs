@@ -474,3 +474,39 @@ fn clearing_the_message_of_one_writer_leaves_that_of_another() {
         assert_eq!(query::figures(&rows, tenant(1)).unwrap().messages, left);
     }
 }
+
+#[test]
+fn a_replacement_may_exceed_the_bound_a_little_and_never_leaves_the_former_message() {
+    let (mut rows, path) = (MemoryRows::default(), path_of(&topic("door")));
+    put(&mut rows, tenant(1), &message("door", "locked", None), 0);
+    let full = query::figures(&rows, tenant(1)).unwrap().bytes;
+    let mut replace = |payload: &str| {
+        let body = encode_body(&message("door", payload, None), WRITER, Duration::ZERO);
+        let bounds = RetainBounds {
+            bytes_max: full,
+            ..UNBOUNDED
+        };
+        let put = Box::new(Command::Put {
+            path: &path,
+            bounds,
+            body: &body,
+            origin: None,
+        });
+        let bytes = Command::Replacing { tolerance: 2, put }.encode();
+        assert_eq!(bytes[..4], [1, 39, 2, 1]);
+        let (reply, _) = apply_command(
+            &cx(0),
+            &mut rows,
+            tenant(1),
+            &Command::decode(&bytes).unwrap(),
+        )
+        .unwrap();
+        (reply, query::figures(&rows, tenant(1)).unwrap().messages)
+    };
+    assert_eq!(
+        replace("unlocked"),
+        (Reply::Put(PutOutcome::Stored { replaced: true }), 1)
+    );
+    assert_eq!(replace("unlocked!"), (Reply::Put(PutOutcome::Full), 0));
+    assert_eq!(replace("unlocked"), (Reply::Put(PutOutcome::Full), 0));
+}

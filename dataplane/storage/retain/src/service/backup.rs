@@ -167,6 +167,7 @@ fn put_of(stored: RetainedMessage) -> PutRequest {
         message: Arc::new(stored.message),
         writer: stored.writer,
         bounds: NO_BOUNDS,
+        has_room: false,
         origin: None,
     }
 }

@@ -9,13 +9,11 @@ use tokio::time::timeout;
 
 use super::submit_batches;
 use crate::state::FrontendState;
-use crate::store_bounds::retain_bounds;
+use crate::store_bounds::{cost_of, lets_publishers_wait, retain_bounds};
 use crate::tenant::Tenant;
 use crate::tenant::allowance::{STEPS, Total, size_for};
 use crate::tenant::eviction::evicts_above;
 
-/// About what a store counts for a message besides its topic, properties and payload.
-const OVERHEAD_BYTES: u64 = 64;
 /// How long a renewal waits for earlier commands. One partition without a leader must not stop the others.
 const FLUSH_WAIT_MAX: Duration = Duration::from_secs(2);
 
@@ -58,11 +56,6 @@ pub(crate) fn copies_per_step(state: &FrontendState, tenant: &Tenant, message: &
     }
 }
 
-/// The bytes of one stored copy.
-pub(super) fn cost_of(message: &Message) -> u64 {
-    message.body_bytes() as u64 + OVERHEAD_BYTES
-}
-
 fn allowance_of(state: &FrontendState, tenant: &Tenant, total: Total) -> Option<u64> {
     let limit = limit_of(tenant, total)?;
     let nodes = state.dist.live_sessions(tenant.id).unwrap_or_default();
@@ -77,6 +70,7 @@ fn limit_of(tenant: &Tenant, total: Total) -> Option<u64> {
         Total::RetainedBytes => Some(retain_bounds(limits).bytes_max),
         // An eviction reads all partitions, and removes the excess.
         Total::SessionBytes if evicts_above(limits).is_some() => None,
+        Total::SessionBytes if lets_publishers_wait(limits) => None,
         Total::SessionBytes => limits.limit(LimitCode::SessionBytes),
         Total::Subscriptions => limits.limit(LimitCode::Subscriptions),
     }

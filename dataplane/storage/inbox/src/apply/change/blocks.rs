@@ -91,6 +91,15 @@ impl Change<'_> {
         }
     }
 
+    /// A batch refers to fewer blocks than before.
+    pub(super) fn exchange_blocks(&mut self, before: &Batch, after: &Batch) {
+        self.release_blocks(before);
+        for block in after.blocks() {
+            *self.references.entry(block).or_default() += 1;
+        }
+        self.references.retain(|_, more| *more != 0);
+    }
+
     fn delete_block(&mut self, block: BlockId) -> Result<(), RowError> {
         if block.is_of_large_message()
             && let Some(payload) = self

@@ -147,6 +147,17 @@ impl Change<'_> {
         self.delete_key(key)
     }
 
+    /// Stores a batch again, with fewer bodies.
+    pub(in crate::apply) fn replace_batch(
+        &mut self,
+        key: &[u8],
+        before: &Batch,
+        value: &[u8],
+    ) -> Result<(), RowError> {
+        self.exchange_blocks(before, &decoded(Batch::decode(value), "batch")?);
+        self.rows().put(key, value)
+    }
+
     /// Removes a batch of a queue if it has no other message than this one. Returns the length of the message.
     pub(in crate::apply) fn delete_single_message(
         &mut self,

@@ -22,7 +22,7 @@ use crate::keys::shared_queue_name;
 use crate::lookup::Lookup;
 use crate::partition::Transfer;
 use crate::query::{self, FetchBounds};
-use crate::queue::{Fetched, InsertOutcome, OverflowPolicy, QueueBounds, Queued};
+use crate::queue::{Fetched, InsertOutcome, QueueBounds, Queued};
 use crate::reply::Reply;
 use crate::service::Inbox;
 use crate::service::owner::{done, refusal};
@@ -36,13 +36,6 @@ const ASKED_AT_ONCE_GROWTH: usize = 6;
 
 /// Bytes of the messages that are read and stored at once.
 const STEP_BYTES_MAX: usize = 256 * 1024;
-
-/// A transfer adds no message to its tenant, so no limit may drop one.
-const NO_BOUNDS: QueueBounds = QueueBounds {
-    messages_max: u32::MAX,
-    bytes_max: u64::MAX,
-    overflow: OverflowPolicy::RefusePublisher,
-};
 
 /// The queue of a shared subscription in one partition.
 #[derive(Debug)]
@@ -295,7 +288,8 @@ impl Transfers<'_> {
         };
         let insert = Insert {
             body: &body,
-            bounds: NO_BOUNDS,
+            // A transfer adds no message to its tenant, so no limit may drop one.
+            bounds: QueueBounds::NONE,
             origin: Some(origin),
             targets: vec![any_member(queue, queued)],
         };

@@ -1,0 +1,171 @@
+//! A PUBLISH that waits for [room](crate::publish::room) in its tenant's storage. No receiver has it yet, so a client that reconnects
+//! and repeats it causes no copies. The client is [served meanwhile](crate::connection::serve::read_ahead).
+
+use std::sync::Arc;
+use std::time::Duration;
+
+use tessera_events::{Event, Sampled};
+use tessera_mqtt::Message;
+use tessera_session::InboundPublish;
+use tessera_tenancy::LimitCode;
+use tokio::time::{Instant, sleep};
+
+use super::ReceivedPublish;
+use super::storing::refusal_of;
+use crate::connection::{End, Serving, Step};
+use crate::outbox::full::Full;
+use crate::publish::room::{Amount, has_room_everywhere, limit_reached};
+use crate::store_bounds::{STORED_FIELDS_BYTES, cost_of, lets_publishers_wait};
+use crate::tenant::Tenant;
+use crate::tenant::store_batch::STORE_TIMEOUT;
+use crate::tenant::store_future::Refused;
+
+/// The pause while the client's earlier messages are being stored.
+const OWN_MESSAGES_PAUSE: Duration = Duration::from_millis(1);
+/// The mean pause between two checks. It is the same for all, so that a new message has no better chance than an old one.
+const CHECK_PAUSE: Duration = Duration::from_millis(100);
+/// Each waiting publisher adds this to the pause. So a fleet of any size costs a thousand checks a second, and returns no faster.
+const PAUSE_PER_PUBLISHER: Duration = Duration::from_millis(1);
+/// A check of many queues is followed by a pause of this many times its length.
+const PAUSE_FACTOR: u32 = 20;
+/// A wait is reported after this time, and again after each further one.
+const REPORT_AFTER: Duration = Duration::from_secs(1);
+
+/// What a check has found.
+enum Check {
+    HasRoom,
+    /// The client's earlier messages may take the room, or the stores cannot be read now.
+    Unknown,
+    Reached(LimitCode),
+}
+
+impl Serving {
+    /// Whether the message can go to its receivers without a look at their queues.
+    #[inline]
+    pub(super) fn has_room(&self, publish: &InboundPublish) -> bool {
+        let on_the_way = || self.on_the_way(&publish.message);
+        publish.ticket.is_none()
+            || has_room_everywhere(
+                &self.state,
+                &self.session.tenant,
+                &publish.message,
+                on_the_way,
+            )
+    }
+
+    /// The client's messages before this one that are not acknowledged. Those that were only looked ahead at count as this one.
+    fn on_the_way(&self, message: &Message) -> Amount {
+        let messages = self
+            .link
+            .inbound
+            .unacknowledged_publishes()
+            .saturating_sub(1) as u64;
+        let routed = self.session.waiting_bytes as u64 + messages * STORED_FIELDS_BYTES;
+        Amount {
+            messages,
+            bytes: routed.max(messages * cost_of(message)),
+        }
+    }
+
+    /// Hands the message to its receivers when it has room. Returns the step that follows.
+    pub(crate) async fn wait_for_room(
+        &mut self,
+        received: ReceivedPublish,
+    ) -> Result<Option<Box<Step>>, End> {
+        let (publish, tenant) = (&received.publish, Arc::clone(&self.session.tenant));
+        let (mut waiting, mut reported_at, mut known_at) = (None, Instant::now(), Instant::now());
+        loop {
+            let began = Instant::now();
+            let pause = match self.check_room(&publish.message).await? {
+                Check::HasRoom => break,
+                Check::Unknown
+                    if known_at.elapsed() >= STORE_TIMEOUT && self.session.waiting_bytes == 0 =>
+                {
+                    return Err(End::unknown_outcome(&"the tenant's storage cannot be read"));
+                }
+                Check::Unknown => OWN_MESSAGES_PAUSE
+                    .max(known_at.elapsed() / 4)
+                    .min(CHECK_PAUSE),
+                // The time of an HTTP request is bounded.
+                Check::Reached(limit) if self.session.is_inner() => {
+                    return self.refuse_for_room(publish, limit).map(|()| None);
+                }
+                // The client sends the message again when it is back.
+                Check::Reached(_) if self.is_client_gone() => return Err(End::Lost),
+                Check::Reached(limit) => {
+                    waiting.get_or_insert_with(|| tenant.room.add_waiting_publisher());
+                    known_at = Instant::now();
+                    if reported_at.elapsed() >= REPORT_AFTER {
+                        reported_at = known_at;
+                        self.report_waiting(limit);
+                    }
+                    pause_of(&tenant).max(began.elapsed() * PAUSE_FACTOR)
+                }
+            };
+            self.serve_for(pause).await?;
+        }
+        // The policy may have changed meanwhile.
+        match self.check_policy(publish)? {
+            true => self.route_with_room(received),
+            false => Ok(None),
+        }
+    }
+
+    async fn check_room(&mut self, message: &Message) -> Result<Check, End> {
+        if !lets_publishers_wait(&self.session.tenant.limits) {
+            return Ok(Check::HasRoom);
+        }
+        let targets = self.session.find_targets(message).await?;
+        let (state, tenant) = (Arc::clone(&self.state), Arc::clone(&self.session.tenant));
+        let on_the_way = self.on_the_way(message);
+        let checking = limit_reached(&state, &tenant, (message, &targets), on_the_way);
+        Ok(match self.write_during(checking).await {
+            Ok(None) => Check::HasRoom,
+            Ok(Some(limit)) if on_the_way.messages == 0 => Check::Reached(limit),
+            Ok(Some(_)) | Err(_) => Check::Unknown,
+        })
+    }
+
+    /// Does the connection's other work for this time. Requests of the REST API are among it, because the wait may last for days.
+    async fn serve_for(&mut self, time: Duration) -> Result<(), End> {
+        self.submit_batches();
+        self.serve_until(sleep(time)).await?;
+        self.complete_ready()?;
+        if self.session.outbox.has_mail() {
+            Box::pin(self.handle_mailbox_requests()).await?;
+        }
+        self.exchange_in_turns().await?;
+        self.now = self.state.clock.now();
+        Ok(())
+    }
+
+    fn refuse_for_room(&mut self, publish: &InboundPublish, limit: LimitCode) -> Result<(), End> {
+        let full = Full::at_limit(&self.session.tenant.limits, limit);
+        let refused = match [LimitCode::RetainedBytes, LimitCode::RetainedMessages].contains(&limit)
+        {
+            true => Refused::RetainedFull(full),
+            false => Refused::QueueFull(full, None),
+        };
+        self.refuse_publish(publish, refusal_of(&refused))
+    }
+
+    fn report_waiting(&self, limit: LimitCode) {
+        let (state, counts) = (&self.state, &self.session.tenant.counts);
+        let value = Full::at_limit(&counts.limits, limit).max;
+        let event = |count| Event::LimitReached {
+            limit: limit.name(),
+            value,
+            count,
+        };
+        let now = (state.clock.now(), || state.environment.date_ms());
+        counts
+            .events
+            .report_sample(Sampled::LimitReached, now, event);
+    }
+}
+
+/// It varies, so that publishers do not find room in the same order each time.
+fn pause_of(tenant: &Tenant) -> Duration {
+    let mean = CHECK_PAUSE + PAUSE_PER_PUBLISHER * tenant.room.waiting_publishers();
+    mean.mul_f64(0.5 + tenant.rng.below(1_000) as f64 / 1_000.0)
+}
