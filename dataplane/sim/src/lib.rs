@@ -77,6 +77,7 @@ mod machine;
 mod net;
 mod observer;
 mod operator;
+mod ordinary_day;
 mod outcome;
 mod plan;
 mod register;
@@ -90,5 +91,6 @@ mod wire;
 
 pub use failover::measure_failover;
 pub use journal::{FaultKind, Violation};
+pub use ordinary_day::{NOTHING_IS_DISCARDED, run_service_seed};
 pub use outcome::{Course, Outcome, Tally, run_seed};
-pub use service::{Counts, ServiceOutcome, ServiceTally, run_service_seed};
+pub use service::{Counts, ServiceOutcome, ServiceTally};

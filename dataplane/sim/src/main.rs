@@ -423,6 +423,11 @@ fn print_service_tally(tally: &ServiceTally, seconds: f64) {
     for (clause, judged) in Clause::ALL.into_iter().zip(counts.judged) {
         println!("{}: {judged} judged", clause.name());
     }
+    println!(
+        "{}: {} judged",
+        tessera_sim::NOTHING_IS_DISCARDED,
+        counts.kept
+    );
     for (fault, times) in &tally.faults {
         println!("fault {}: {times}", fault.name());
     }

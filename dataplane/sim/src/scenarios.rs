@@ -10,6 +10,7 @@ mod exactly_once;
 mod failover;
 mod forwarding;
 mod full_queues;
+mod full_tenants;
 mod qos2_bursts;
 mod retained;
 mod returning_nodes;

@@ -74,5 +74,6 @@ pub(crate) mod tenants;
 mod topology;
 pub(crate) mod world;
 
-pub use outcome::{ServiceOutcome, ServiceTally, run_service_seed};
+pub(crate) use outcome::run_with_faults;
+pub use outcome::{ServiceOutcome, ServiceTally};
 pub use run::Counts;

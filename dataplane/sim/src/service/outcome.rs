@@ -34,9 +34,12 @@ pub struct ServiceOutcome {
     pub simulated: Duration,
 }
 
-/// Runs the whole data plane from a seed. With `is_traced` the outcome has a line for each event. An
-/// error if there is no runtime to run it on.
-pub fn run_service_seed(seed: u64, course: Course, is_traced: bool) -> io::Result<ServiceOutcome> {
+/// The part of a seed that checks C1 to C10.
+pub(crate) fn run_with_faults(
+    seed: u64,
+    course: Course,
+    is_traced: bool,
+) -> io::Result<ServiceOutcome> {
     let plan = Plan::of(seed);
     let plan = match course {
         Course::Full | Course::FullWithAnyRollback => plan,

@@ -86,6 +86,8 @@ pub struct Counts {
     pub answers_timed: u64,
     /// The longest of these waits, in percent of its bound.
     pub longest_wait_percent: u64,
+    /// Copies of acknowledged messages that a full tenant had to keep.
+    pub kept: u64,
     /// What each clause judged, in the order of the clauses.
     pub judged: [u64; Clause::ALL.len()],
 }
@@ -361,6 +363,7 @@ impl Counts {
         self.deliveries += other.deliveries;
         self.retained_reads += other.retained_reads;
         self.logged_events += other.logged_events;
+        self.kept += other.kept;
         self.answers_timed += other.answers_timed;
         self.longest_wait_percent = self.longest_wait_percent.max(other.longest_wait_percent);
         for (sum, one) in self.judged.iter_mut().zip(other.judged) {

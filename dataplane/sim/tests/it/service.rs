@@ -19,6 +19,7 @@ fn fixed_seeds_keep_the_contract_before_and_after_a_power_failure() {
     assert!(tally.counts.acknowledged > 100, "{tally:?}");
     assert!(tally.seeds_by_nodes.keys().eq(&[1, 3, 5]), "{tally:?}");
     assert!(tally.counts.answers_timed > 100, "{tally:?}");
+    assert!(tally.counts.kept > 100, "{tally:?}");
     assert!(tally.counts.takeovers > 0, "{tally:?}");
     assert!(tally.counts.logged_events > 0, "{tally:?}");
 }
