@@ -79,6 +79,9 @@ fn run(seed: u64) -> io::Result<Result<u64, Violation>> {
     plan.raises_level_after = rng.chance(200).then_some(DAY_MAX);
     if rng.chance(300) {
         plan.topology.add_ephemeral(&mut rng);
+        for node in &mut plan.topology.0 {
+            node.joins_after = None;
+        }
     }
     let mut builder = tokio::runtime::Builder::new_current_thread();
     let runtime = builder.enable_time().start_paused(true).build()?;

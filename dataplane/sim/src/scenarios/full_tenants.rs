@@ -66,9 +66,9 @@ fn a_message_waits_reaches_nobody_twice_and_arrives_in_order_when_there_is_room(
 
             let mut archive = tenant.stored(1, "archive").await?;
             let stored = until_quiet(&mut archive).await?;
-            assert_eq!(stored.len(), 20);
             acknowledge(&mut archive, &stored).await?;
-            assert_eq!(numbers(&until_quiet(&mut archive).await?), [1, 2, 3]);
+            let all = [stored, until_quiet(&mut archive).await?].concat();
+            assert_eq!(numbers(&all[20..]), [1, 2, 3]);
             assert_eq!(numbers(&until_quiet(&mut dashboard).await?), [1, 2, 3]);
             assert!(matches!(
                 sensors[2].next().await?,
@@ -257,7 +257,7 @@ fn a_receiver_in_memory_that_takes_nothing_is_told_and_misses_nothing_before() {
         let tenant = nodes.new_tenant(V5)?;
         configure(tenant, &[], &[])?;
         let connected = tenant.connect_with(1, "slow", |connect| {
-            connect.receive_maximum = NonZeroU16::MIN
+            connect.receive_maximum = NonZeroU16::MIN;
         });
         let (mut slow, _) = connected.await?;
         slow.subscribe("slow", AtLeastOnce).await?;

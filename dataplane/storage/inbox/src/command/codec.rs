@@ -97,7 +97,7 @@ impl<'a> Command<'a> {
                 subscriptions,
             } => write_subscribe(out, *fence, subscriptions),
             Self::Unsubscribe { fence, filters } => {
-                write_of(out, kind::UNSUBSCRIBE, *fence, filters)
+                write_of(out, kind::UNSUBSCRIBE, *fence, filters);
             }
             Self::Confirm { fence, filters } => write_of(out, kind::CONFIRM, *fence, filters),
             Self::Insert(insert) => insert.write(out.u8(kind::INSERT)),
