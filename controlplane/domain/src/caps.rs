@@ -54,7 +54,6 @@ impl Caps {
     pub fn applied_to(&self, limits: LimitValues) -> LimitValues {
         let known = self.0.iter();
         let known = known.filter_map(|(name, cap)| Some((LimitCode::named(name)?, *cap)));
-        // Not `get`: a packet size without a limit has a bound, which a cap must not raise.
         known.fold(limits, |limits, (code, cap)| {
             match cap < limits.at_most(code) {
                 true => limits.with(code, Some(cap)).overriding(code),
@@ -106,14 +105,6 @@ mod tests {
             ("/caps/sessions", "above_platform_maximum"),
         ];
         assert_eq!(faults, expected);
-    }
-
-    #[test]
-    fn a_cap_does_not_raise_the_bound_of_a_packet_size_without_a_limit() {
-        let code = LimitCode::PacketBytesMax;
-        let limits = LimitValues::UNSET.with(code, None);
-        let above = caps(code, limits.at_most(code) + 1);
-        assert_eq!(above.applied_to(limits.clone()), limits);
     }
 
     #[test]

@@ -15,18 +15,9 @@ pub const PLAN_CHANGES: Allowance = Allowance {
 /// The limits that are lower after a change than before it, each with its new value.
 pub fn lowered_limits(before: &LimitValues, after: &LimitValues) -> Vec<(LimitCode, u64)> {
     let lowered = LIMITS.iter().filter_map(|row| {
-        let new = bound(after, row.code)?;
-        let is_lower = bound(before, row.code).is_none_or(|old| new < old);
+        let new = after.get(row.code)?;
+        let is_lower = before.get(row.code).is_none_or(|old| new < old);
         is_lower.then_some((row.code, new))
     });
     lowered.collect()
-}
-
-/// `None` is unlimited. A packet without a limit has a bound all the same, and a plan may grant more than that.
-fn bound(values: &LimitValues, code: LimitCode) -> Option<u64> {
-    if code == LimitCode::PacketBytesMax {
-        Some(values.at_most(code))
-    } else {
-        values.get(code)
-    }
 }

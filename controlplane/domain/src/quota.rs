@@ -47,6 +47,16 @@ impl SeedPlan {
         })
     }
 
+    /// A stored version with each of its limits raised to this plan's. None is lowered.
+    pub fn raise(&self, stored: &LimitValues) -> LimitValues {
+        let is_higher = |(code, own): &(LimitCode, Option<u64>)| {
+            let stored = stored.get(*code);
+            stored.is_some_and(|stored| own.is_none_or(|own| own > stored))
+        };
+        let higher = self.changes_from(stored).into_iter().filter(is_higher);
+        higher.fold(stored.clone(), |values, (code, own)| values.with(code, own))
+    }
+
     /// Its values for the limits in which a stored version differs.
     pub fn changes_from(&self, stored: &LimitValues) -> Vec<(LimitCode, Option<u64>)> {
         let own = self.limits();
@@ -242,6 +252,21 @@ mod tests {
                 assert_eq!(check_value(row.code, plan.limits().get(row.code)), Ok(()));
             }
         }
+    }
+
+    #[test]
+    fn a_stored_version_is_raised_and_never_lowered() {
+        use LimitCode::{Connections, QueueBytes, Sessions, WillBytesMax};
+        let stored = LimitValues::UNSET
+            .with(Connections, Some(101))
+            .with(WillBytesMax, Some(1))
+            .with(QueueBytes, Some(1));
+        let raised = PLANS[0].raise(&stored);
+        assert_eq!(
+            [Connections, Sessions, WillBytesMax, QueueBytes].map(|code| raised.get(code)),
+            [Some(101), None, Some(72 << 10), None]
+        );
+        assert_eq!(PLANS[0].raise(&raised), raised);
     }
 
     proptest! {

@@ -2,6 +2,7 @@
 //!
 //! Whoever replaces it has locked the tenant.
 
+use tessera_domain::PLANS;
 use tessera_domain::backup::{
     CREDENTIALS_PER_PAGE, CredentialPage, CredentialsAfter, DeletedCredential, Moment, SavedApiKey,
     SavedCredential, SavedIntegration, SavedTenant, SmallConfig,
@@ -245,10 +246,11 @@ impl Tx {
         let versions = self
             .plan_versions(&saved.plan, saved.plan_version, 1)
             .await?;
-        if let Some(same) = versions
-            .iter()
-            .find(|plan| plan.limits == saved.plan_limits)
-        {
+        // An upgrade may have raised the limits of that version since the backup.
+        let built_in = PLANS.iter().find(|plan| plan.slug == saved.plan.as_str());
+        let raised = built_in.map(|plan| plan.raise(&saved.plan_limits));
+        let is_same = |limits| limits == &saved.plan_limits || Some(limits) == raised.as_ref();
+        if let Some(same) = versions.iter().find(|plan| is_same(&plan.limits)) {
             self.set_plan_version(tenant, same.version).await?;
         }
         Ok(())

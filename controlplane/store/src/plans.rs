@@ -26,8 +26,10 @@ struct Row {
 }
 
 impl Store {
-    /// Makes sure that the built-in plans exist. One that the operator has not changed gets a new version if the registry has
-    /// other values. Tenants keep their versions, so an upgrade restricts nobody.
+    /// Makes sure that the built-in plans exist, and that they follow the registry unless the operator has changed their limits.
+    ///
+    /// A value that has risen is written into the existing versions, so their tenants get it, and no billing period ends. A value
+    /// that has fallen needs a new version, so an upgrade restricts nobody.
     pub async fn seed_plans(&self) -> Result<(), StoreError> {
         let mut tx = self.begin(View::Platform).await?;
         for plan in &PLANS {
@@ -45,6 +47,46 @@ impl Tx {
             to_json(&plan.limits())?
         ))
         .await?;
+        self.raise_built_in_versions(plan).await?;
+        self.add_built_in_version(plan).await
+    }
+
+    /// Raises the versions that a control plane has written, and later ones with the same limits, as after a change of prices.
+    async fn raise_built_in_versions(&mut self, plan: &SeedPlan) -> Result<(), StoreError> {
+        let written = sqlx::query_scalar!(
+            "select built_in_version from plans where slug = $1 for no key update",
+            plan.slug
+        );
+        let written = unsigned(written.fetch_one(&mut *self.sql).await?.unwrap_or(0))?;
+        let slug = parsed(plan.slug, "plan")?;
+        let versions = self.plan_versions(&slug, 1, u32::MAX).await?;
+        let last_own = versions.iter().find(|row| row.version == written);
+        let is_built_in = |row: &&PlanRow| {
+            last_own.is_some_and(|own| row.version <= own.version || row.limits == own.limits)
+        };
+        for row in versions.iter().filter(is_built_in) {
+            let raised = plan.raise(&row.limits);
+            if raised == row.limits {
+                continue;
+            }
+            self.run(sqlx::query!(
+                r#"with former as (update former_plan_versions set limits = $3 where plan = $1 and version = $2)
+                update plans set limits = $3 where slug = $1 and version = $2"#,
+                plan.slug,
+                signed(row.version)?,
+                to_json(&raised)?
+            ))
+            .await?;
+            tracing::info!(
+                plan = plan.slug,
+                version = row.version,
+                "a built-in plan has higher limits"
+            );
+        }
+        Ok(())
+    }
+
+    async fn add_built_in_version(&mut self, plan: &SeedPlan) -> Result<(), StoreError> {
         let unchanged = sqlx::query_as!(
             Row,
             "select slug, version, limits from plans where slug = $1 and version = built_in_version for no key update",

@@ -31,8 +31,9 @@ use crate::{ack, auth, connack, connect, disconnect, subscribe, unsubscribe};
 pub struct Decoder {
     role: Role,
     state: State,
-    /// `None`: the defaults. So most connections need no memory for them.
+    /// `None`: the defaults, or [`DecodeLimits::LARGE_PACKETS`]. So most connections need no memory for them.
     limits: Option<Box<DecodeLimits>>,
+    has_large_packets: bool,
 }
 
 #[derive(Debug, Clone)]
@@ -62,6 +63,7 @@ impl Decoder {
             role: Role::Server,
             state: State::AwaitConnect,
             limits: unless_default(limits),
+            has_large_packets: false,
         }
     }
 
@@ -71,6 +73,7 @@ impl Decoder {
             role: Role::Client,
             state: State::Open(version),
             limits: unless_default(limits),
+            has_large_packets: false,
         }
     }
 
@@ -85,12 +88,25 @@ impl Decoder {
     /// The limits, which can be changed when more is known about the client. They apply from the
     /// next packet on.
     pub fn limits_mut(&mut self) -> &mut DecodeLimits {
-        self.limits.get_or_insert_default()
+        let present = *self.limits();
+        self.limits.get_or_insert_with(|| Box::new(present))
+    }
+
+    /// Changes only the limit for the size of a packet. It allocates nothing for the usual values.
+    pub fn set_packet_bytes_max(&mut self, bytes: u32) {
+        self.has_large_packets = bytes == DecodeLimits::LARGE_PACKETS.packet_bytes_max;
+        if self.limits().packet_bytes_max != bytes {
+            self.limits_mut().packet_bytes_max = bytes;
+        }
     }
 
     #[inline]
     fn limits(&self) -> &DecodeLimits {
-        self.limits.as_deref().unwrap_or(&DecodeLimits::DEFAULT)
+        match &self.limits {
+            Some(own) => own,
+            None if self.has_large_packets => &DecodeLimits::LARGE_PACKETS,
+            None => &DecodeLimits::DEFAULT,
+        }
     }
 
     /// Takes the next packet from the buffer. Returns `None` if it is not complete; then the buffer
@@ -348,4 +364,24 @@ fn decode_rare(packet: PacketType, body: Bytes, context: Context<'_>) -> Result<
             ));
         }
     })
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn only_an_unusual_size_of_packets_needs_limits_of_its_own() {
+        let mut decoder = Decoder::server(DecodeLimits::DEFAULT);
+        for (bytes, is_own) in [
+            (16 << 20, false),
+            (1 << 20, false),
+            (9, true),
+            (16 << 20, true),
+        ] {
+            decoder.set_packet_bytes_max(bytes);
+            assert_eq!(decoder.limits().packet_bytes_max, bytes);
+            assert_eq!(decoder.limits.is_some(), is_own, "{bytes}");
+        }
+    }
 }

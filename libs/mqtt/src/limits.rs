@@ -53,6 +53,12 @@ impl DecodeLimits {
         filters_max: Self::FILTERS_MAX,
     };
 
+    /// The defaults with packets of 16 MiB, for a client that has logged in.
+    pub const LARGE_PACKETS: Self = Self {
+        packet_bytes_max: 16 << 20,
+        ..Self::DEFAULT
+    };
+
     /// No limits except those of the format.
     pub const UNLIMITED: Self = Self {
         packet_bytes_max: u32::MAX,

@@ -97,9 +97,9 @@ impl LimitValues {
         }
     }
 
-    /// The same where there is always a bound: see [`LimitRow::if_unlimited`](crate::LimitRow::if_unlimited).
+    /// The same where there is always a bound: unlimited is the largest value.
     pub fn at_most(&self, code: LimitCode) -> u64 {
-        self.get(code).unwrap_or_else(|| code.row().if_unlimited())
+        self.get(code).unwrap_or(code.row().value_max)
     }
 
     /// The value that is only observed: what exceeds it is counted, and passes.

@@ -5,6 +5,7 @@ use tessera_tenancy::LimitCode;
 
 use crate::push::Node;
 use crate::registry::record;
+use crate::released::announced;
 use crate::rig::Rig;
 
 const MOVE: &str = "/v1/platform/tenants/acme/plan-version";
@@ -80,12 +81,12 @@ async fn a_new_plan_begins_with_version_one_and_lists_all() {
 #[tokio::test]
 async fn a_built_in_plan_follows_the_registry_until_the_operator_changes_it() {
     let stored = r#"insert into plans (slug, version, limits) values
-            ('free', 1, '{"connections": 7, "publishes_per_second": 8}'), ('pro', 2, '{"connections": 9}');
+            ('free', 1, '{"connections": 7, "publishes_per_second": 200}'), ('pro', 2, '{"connections": 9}');
         insert into tenants (tenant_id, slug, plan) values (decode(repeat('0a', 16), 'hex'), 'acme', 'free')"#;
     let mut rig = Rig::start_upgraded_from(35, stored).await;
     rig.restart().await;
     rig.tenant("later").await;
-    assert_eq!(has(&rig, "acme").await, [1, 7, 8]);
+    assert_eq!(has(&rig, "acme").await, [1, 100, 200]);
     assert_eq!(has(&rig, "later").await, [2, 100, 100]);
     let free = async |rig: &Rig| rig.get("/v1/plans/free").expect(200).await.json();
     assert_eq!(
@@ -107,4 +108,39 @@ async fn a_built_in_plan_follows_the_registry_until_the_operator_changes_it() {
     rig.restart().await;
     rig.tenant("last").await;
     assert_eq!(has(&rig, "last").await, [4, 5, 100]);
+}
+
+/// Version 2 of `free` has only other prices, and version 3 has another limit.
+#[tokio::test]
+async fn an_upgrade_raises_the_versions_whose_limits_nobody_has_changed_and_ends_no_period() {
+    let stored = r#"insert into plans (slug, version, built_in_version, limits) values
+            ('free', 3, 1, '{"queue_bytes": 5, "connections": 7}'), ('own', 1, null, '{"queue_bytes": 5}');
+        insert into former_plan_versions values ('free', 1, '{"queue_bytes": 5}'), ('free', 2, '{"queue_bytes": 5}');
+        insert into tenants (tenant_id, slug, plan, plan_version, limits, settings)
+        select decode(md5(slug), 'hex'), slug, plan, version, limits::jsonb,
+            '{"over_rate": "refuse", "integration_qos0": "live", "event_log": "on"}'
+        from (values ('first', 'free', 1, '{}'), ('priced', 'free', 2, '{}'), ('changed', 'free', 3, '{}'),
+            ('own', 'own', 1, '{}'), ('overridden', 'free', 1, '{"queue_bytes": {"limit": 6}}')
+        ) as tenant (slug, plan, version, limits)"#;
+    let rig = Rig::start_upgraded_from(62, stored).await;
+    for (slug, version, expected) in [
+        ("first", 1, None),
+        ("priced", 2, None),
+        ("changed", 3, Some(5)),
+        ("own", 1, Some(5)),
+        ("overridden", 1, Some(6)),
+    ] {
+        let quotas = rig.get(&format!("/v1/tenants/{slug}/quotas"));
+        let quotas = quotas.expect(200).await.json();
+        let limit = &quotas["data"][LimitCode::QueueBytes.index()]["limit"];
+        assert_eq!(limit.as_u64(), expected, "{slug}");
+        assert_eq!(quotas["plan_version"], version, "{slug}");
+        if slug != "own" {
+            let told = announced(&rig, slug).await.limits;
+            assert_eq!(told.get(LimitCode::QueueBytes), expected, "{slug}");
+        }
+    }
+    let periods = sqlx::query_scalar::<_, i64>("select count(*) from plan_periods");
+    let mut owner = rig.database.owner().await;
+    assert_eq!(periods.fetch_one(&mut owner).await.unwrap(), 5);
 }

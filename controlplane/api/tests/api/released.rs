@@ -8,10 +8,14 @@ use std::time::Duration;
 
 use reqwest::Method;
 use serde_json::{Value, json};
+use tessera_domain::PLANS;
+use tessera_domain::plan_change::lowered_limits;
+use tessera_tenancy::{LimitCode, TenantRecord};
 
 use crate::integrations::mock_worker::MockWorker;
 use crate::people_rig::{COOKIE_START, app_code};
 use crate::postgres::Database;
+use crate::registry::record;
 use crate::rig::Rig;
 
 /// `name` begins with the commit of the release.
@@ -83,23 +87,48 @@ async fn a_tenant_of_the_fourth_release_queues_qos_0_and_its_nodes_are_told() {
     let (rig, _) = start_on_recorded("d0131bd2").await;
     let works = rig.get("/v1/tenants/works").expect(200).await;
     assert_eq!(works.field("/settings/integration_qos0"), "queue");
+    let told = announced(&rig, "works").await.settings;
+    assert_eq!(json!(told)["integration_qos0"], "queue");
+}
 
-    // A node that has the record of that release takes no snapshot, so it needs a change.
-    let told = "select exists (select from config_changes
-        where body ->> 'slug' = 'works' and body #>> '{settings, integration_qos0}' = 'queue')";
+#[tokio::test]
+async fn tenants_of_each_release_get_the_higher_limits_of_their_plan_and_their_nodes_are_told() {
+    for release in ["3d58365", "911f9e46", "d0131bd2", "d90abe7f"] {
+        let (rig, _) = start_on_recorded(release).await;
+        let tenants = rig.get("/v1/tenants").expect(200).await.json();
+        let mut raised = 0;
+        for tenant in tenants["data"].as_array().unwrap() {
+            let Some(plan) = PLANS.iter().find(|plan| tenant["plan"] == plan.slug) else {
+                continue;
+            };
+            let slug = tenant["slug"].as_str().unwrap();
+            let told = announced(&rig, slug).await.limits;
+            let lower = lowered_limits(&plan.limits(), &told);
+            let is_chosen = |(code, _): &(LimitCode, u64)| told.is_overridden(*code);
+            assert!(lower.iter().all(is_chosen), "{release} {slug}: {lower:?}");
+            raised += 1;
+        }
+        assert!(raised > 0, "{release}");
+    }
+}
+
+/// The last record of a tenant for nodes, after an upgrade. A node that has a former one takes no snapshot, so it needs a change.
+pub(crate) async fn announced(rig: &Rig, slug: &str) -> TenantRecord {
+    let last = "select body from config_changes where body ->> 'slug' = $1
+        and not exists (select from tenants where defaults_revision <> config_revision)
+        order by revision desc limit 1";
     let mut owner = rig.database.owner().await;
     let waiting = async {
-        while !sqlx::query_scalar::<_, bool>(told)
-            .fetch_one(&mut owner)
-            .await
-            .unwrap()
-        {
+        loop {
+            let body = sqlx::query_scalar::<_, Value>(last).bind(slug);
+            if let Some(body) = body.fetch_optional(&mut owner).await.unwrap() {
+                return record(serde_json::from_value(body).unwrap());
+            }
             tokio::time::sleep(Duration::from_millis(100)).await;
         }
     };
-    tokio::time::timeout(Duration::from_secs(120), waiting)
-        .await
-        .unwrap();
+    let waiting = tokio::time::timeout(Duration::from_secs(120), waiting);
+    waiting.await.unwrap()
 }
 
 /// The copies of the template's integration are among those whose secrets the workers get.
@@ -201,6 +230,24 @@ fn follow_defaults(tenant: &mut Value) {
     }
 }
 
+/// Raises each recorded value of a plan to today's. Overrides and caps stay.
+fn raise_limits(plan: &Value, limits: &mut Value) {
+    // The recorded plans that are not built in set only `connections`. In the rest they follow `if_unset`.
+    let built_in = PLANS.iter().find(|built_in| plan == built_in.slug);
+    for limit in limits.as_array_mut().unwrap() {
+        let code = LimitCode::named(limit["name"].as_str().unwrap()).unwrap();
+        if limit["source"] == "override" || code == LimitCode::Connections {
+            continue;
+        }
+        let today = built_in.map_or(code.row().if_unset, |plan| (plan.pick)(code.row()));
+        let value = match limit["capped"] == true {
+            true => &mut limit["uncapped_limit"],
+            false => &mut limit["limit"],
+        };
+        *value = json!(value.as_u64().zip(today).map(|(old, new)| old.max(new)));
+    }
+}
+
 /// Before 0.5.0, nodes did not get the labels of credentials. A job pushes them, which gives those a new revision.
 fn push_labels(answers: &mut Value) {
     let answers = answers.as_object_mut().unwrap().iter_mut();
@@ -231,6 +278,13 @@ async fn start_and_compare(release: &str) -> (Rig, Value) {
     let mut answers: Value = serde_json::from_str(&answers).unwrap();
     let tenants = answers["/v1/tenants"]["data"].as_array_mut().unwrap();
     tenants.iter_mut().for_each(follow_defaults);
+    for tenant in tenants.clone() {
+        let path = format!("/v1/tenants/{}/quotas", tenant["slug"].as_str().unwrap());
+        if let Some(quotas) = answers.get_mut(&path) {
+            raise_limits(&tenant["plan"], &mut quotas["data"]);
+        }
+    }
+    raise_limits(&json!("custom"), &mut answers["/v1/plans/custom"]["limits"]);
     if ["911f9e46", "d0131bd2"].contains(&release) {
         push_labels(&mut answers);
     }

@@ -112,14 +112,17 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_tenant_from_before_these_limits_keeps_what_it_had() {
-        let before = ServerLimits {
+    fn a_tenant_without_these_limits_may_send_all_that_the_decoder_takes() {
+        let expected = ServerLimits {
+            packet_bytes_max: DecodeLimits::LARGE_PACKETS.packet_bytes_max,
+            topic_levels_max: DecodeLimits::TOPIC_LEVELS_MAX,
+            session_expiry_max_seconds: 7 * 24 * 60 * 60,
             will_bytes_max: DecodeLimits::CONNECT_BYTES_MAX as usize,
             ..ServerLimits::default()
         };
         assert_eq!(
             server_limits(&LimitValues::UNSET, &TenantSettings::default()),
-            before
+            expected
         );
     }
 }

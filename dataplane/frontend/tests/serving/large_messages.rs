@@ -150,12 +150,11 @@ async fn answers_do_not_break_into_a_large_packet() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn only_a_number_allows_more_than_a_mebibyte() {
+async fn an_unlimited_packet_has_the_largest_size_and_a_number_lowers_it() {
     let harness = start().await;
-    harness.change(set_tenant(
-        BETA,
-        free().with(LimitCode::PacketBytesMax, None),
-    ));
+    let limits = |bytes_max| free().with(LimitCode::PacketBytesMax, bytes_max);
+    harness.change(set_tenant(ACME, limits(None)));
+    harness.change(set_tenant(BETA, limits(Some(1 << 20))));
     for (tenant, bytes_max) in [(ACME, LARGEST), (BETA, 1 << 20)] {
         let mut device = harness.device().await;
         let answer = device.hello(&Hello::new(tenant, "camera")).await;

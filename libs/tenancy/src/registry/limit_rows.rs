@@ -7,7 +7,9 @@ const MIB: u64 = 1 << 20;
 const GIB: u64 = 1 << 30;
 const DAY: u64 = 24 * 60 * 60;
 
-/// What a new plan grants. `None` is unlimited. The plan `dev` has the `if_unset` of each row.
+/// What the built-in plans grant. `None` is unlimited. The plan `dev` has the `if_unset` of each row.
+///
+/// Existing tenants get a value that rises. Their nodes hear of it only if a migration sets their `defaults_revision` to -1.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct PlanDefaults {
     /// The plan that costs nothing.
@@ -102,15 +104,6 @@ impl LimitRow {
             LimitKind::History | LimitKind::Api => false,
         }
     }
-
-    /// What unlimited means for a limit that always has a bound. That is its largest value, except for the size of a
-    /// packet: large packets cost every node memory, so an operator allows them only by a number.
-    pub fn if_unlimited(&self) -> u64 {
-        match self.code == LimitCode::PacketBytesMax {
-            true => MIB,
-            false => self.value_max,
-        }
-    }
 }
 
 limits! {
@@ -154,8 +147,8 @@ limits! {
     RetainedMessages {
         name: "retained_messages", unit: "messages",
         kind: LimitKind::Total, at_limit: at_limit::RETAIN,
-        defaults: plans(Some(5_000), Some(50_000), Some(5_000_000)),
-        value_max: 1_000_000_000, if_unset: Some(1_000_000),
+        defaults: all_plans(None),
+        value_max: 1_000_000_000, if_unset: None,
     }
     /// Total size of retained messages, including topics and properties.
     RetainedBytes {
@@ -245,15 +238,15 @@ limits! {
     QueueMessages {
         name: "queue_messages", unit: "messages",
         kind: LimitKind::Each("client"), at_limit: at_limit::QUEUE,
-        defaults: plans(Some(100_000), Some(10_000_000), Some(500_000_000)),
-        value_max: 1_000_000_000, if_unset: Some(100_000),
+        defaults: all_plans(None),
+        value_max: 1_000_000_000, if_unset: None,
     }
     /// Total size of the messages queued for one persistent session.
     QueueBytes {
         name: "queue_bytes", unit: "bytes",
         kind: LimitKind::Each("client"), at_limit: at_limit::QUEUE,
-        defaults: plans(Some(40 * MIB), Some(8 * GIB), Some(400 * GIB)),
-        value_max: 1_024 * GIB, if_unset: Some(64 * MIB),
+        defaults: all_plans(None),
+        value_max: 1_024 * GIB, if_unset: None,
     }
     /// New connections per minute with the same client ID, per broker node.
     ClientConnectsPerMinute {
@@ -290,12 +283,12 @@ limits! {
         defaults: all_plans(None),
         value_max: 1_024 * GIB, if_unset: None,
     }
-    /// Size of any packet after CONNECT. Unlimited means 1 MiB.
+    /// Size of any packet after CONNECT.
     PacketBytesMax {
         name: "packet_bytes_max", unit: "bytes",
         kind: LimitKind::Connection, at_limit: at_limit::PACKET,
-        defaults: all_plans(Some(MIB)),
-        value_max: 16 * MIB, if_unset: Some(MIB),
+        defaults: all_plans(Some(16 * MIB)),
+        value_max: 16 * MIB, if_unset: Some(16 * MIB),
     }
     /// Messages that a client can publish before it must wait for an acknowledgement.
     ReceiveMaximum {
@@ -308,8 +301,8 @@ limits! {
     TopicLevelsMax {
         name: "topic_levels_max", unit: "levels",
         kind: LimitKind::Connection, at_limit: at_limit::TOPIC,
-        defaults: all_plans(Some(32)),
-        value_max: 128, if_unset: Some(32),
+        defaults: all_plans(Some(128)),
+        value_max: 128, if_unset: Some(128),
     }
     /// Length of a topic name or filter, in bytes.
     TopicBytesMax {
@@ -343,7 +336,7 @@ limits! {
     WillBytesMax {
         name: "will_bytes_max", unit: "bytes",
         kind: LimitKind::Connection, at_limit: at_limit::WILL,
-        defaults: plans(Some(4 * KIB), Some(16 * KIB), Some(64 * KIB)),
+        defaults: all_plans(Some(72 * KIB)),
         value_max: 72 * KIB, if_unset: Some(72 * KIB),
     }
     /// The longest keep-alive interval that a client can use.
@@ -357,8 +350,8 @@ limits! {
     SessionExpiryMaxSeconds {
         name: "session_expiry_max_seconds", unit: "seconds",
         kind: LimitKind::Connection, at_limit: at_limit::SESSION_EXPIRY,
-        defaults: plans(Some(DAY), Some(7 * DAY), Some(365 * DAY)),
-        value_max: u32::MAX as u64, if_unset: Some(DAY),
+        defaults: plans(Some(7 * DAY), Some(30 * DAY), Some(365 * DAY)),
+        value_max: u32::MAX as u64, if_unset: Some(7 * DAY),
     }
     /// How long a message stays queued or retained.
     MessageExpiryMaxSeconds {
@@ -447,23 +440,47 @@ impl LimitRow {
 mod tests {
     use super::*;
 
+    /// What each built-in plan grants.
+    fn granted(code: LimitCode) -> [Option<u64>; 4] {
+        let LimitRow {
+            defaults, if_unset, ..
+        } = *code.row();
+        [defaults.free, defaults.pro, defaults.enterprise, if_unset]
+    }
+
     #[test]
-    fn a_queue_holds_ten_minutes_of_its_plans_rate() {
+    fn a_tenant_stores_ten_minutes_of_its_plans_rate_twice() {
         // A payload of 256 bytes, a long topic, and the fields that are stored with them.
         const MESSAGE_BYTES: u64 = 256 + 200 + 40;
-        for plan in 0..3 {
-            let value = |code: LimitCode| {
-                let PlanDefaults {
-                    free,
-                    pro,
-                    enterprise,
-                } = code.row().defaults;
-                [free, pro, enterprise][plan].unwrap()
-            };
-            let messages = 600 * value(LimitCode::PublishesPerSecond);
-            assert!(value(LimitCode::QueueMessages) >= messages);
-            assert!(value(LimitCode::QueueBytes) >= messages * MESSAGE_BYTES);
-            assert!(value(LimitCode::SessionBytes) >= 2 * value(LimitCode::QueueBytes));
+        let rates = granted(LimitCode::PublishesPerSecond);
+        for (rate, bytes) in rates.into_iter().zip(granted(LimitCode::SessionBytes)) {
+            let needed = rate.map_or(u64::MAX, |rate| 2 * 600 * rate * MESSAGE_BYTES);
+            assert!(bytes.unwrap_or(u64::MAX) >= needed);
+        }
+    }
+
+    #[test]
+    fn only_the_bytes_of_a_whole_tenant_bound_what_a_built_in_plan_stores() {
+        use LimitCode::{QueueBytes, QueueMessages, RetainedMessages};
+        for code in [QueueMessages, QueueBytes, RetainedMessages] {
+            assert_eq!(granted(code), [None; 4], "{code}");
+        }
+    }
+
+    #[test]
+    fn built_in_plans_take_every_message_that_the_product_can() {
+        use LimitCode::{PacketBytesMax, TopicBytesMax, TopicLevelsMax, WillBytesMax};
+        for code in [PacketBytesMax, TopicBytesMax, TopicLevelsMax, WillBytesMax] {
+            assert_eq!(granted(code), [Some(code.row().value_max); 4], "{code}");
+        }
+        let longest_will = u64::from(u16::MAX) + TopicBytesMax.row().value_max;
+        assert!(WillBytesMax.row().value_max >= longest_will);
+    }
+
+    #[test]
+    fn built_in_plans_keep_a_session_for_a_week() {
+        for seconds in granted(LimitCode::SessionExpiryMaxSeconds) {
+            assert!(seconds.is_none_or(|seconds| seconds >= 7 * DAY));
         }
     }
 }

@@ -5,6 +5,7 @@ use std::io::{self, IsTerminal as _};
 use anyhow::{Context as _, ensure};
 use tessera_api_types::{ErrorCode, PlanChangeCharges, PlanPreview};
 use tessera_sdk::rest::Client;
+use tessera_tenancy::LimitCode;
 
 use super::plan_prices::note_prices;
 use super::quota::{UNLIMITED, unit_of};
@@ -63,6 +64,9 @@ fn note_consequences(preview: &PlanPreview) {
     for warning in warnings(preview) {
         note(&format!("warning: {warning}"));
     }
+    for queue in lowered_queue_limits(preview) {
+        note(&queue);
+    }
     if let Some(charges) = &preview.charges {
         note_charges(charges);
     }
@@ -100,15 +104,38 @@ fn warnings(preview: &PlanPreview) -> Vec<String> {
             count_text(quota.usage.unwrap_or_default()),
             count_text(quota.new_limit),
         );
-        format!(
-            "{}: the tenant uses {usage}, and plan {} allows {limit}",
-            quota.name, preview.plan
-        )
+        let (name, plan, consequence) = (&quota.name, &preview.plan, consequence(&quota.name));
+        format!("{name}: the tenant uses {usage}, and plan {plan} allows {limit}{consequence}")
     });
     let one_way = "the tenant's current plan version is no longer offered: only the operator could change it back";
     exceeded
         .chain((!preview.reversible).then(|| one_way.to_owned()))
         .collect()
+}
+
+/// What follows for a tenant that is above this limit, if that is more than a refusal.
+fn consequence(limit: &str) -> &'static str {
+    match LimitCode::named(limit) {
+        Some(LimitCode::SessionBytes) => {
+            ". Its queues keep their messages, and publishers to the large ones will wait until they shrink, unless the tenant has \
+             chosen another `queue_overflow`"
+        }
+        Some(LimitCode::RetainedMessages | LimitCode::RetainedBytes) => {
+            ". Its retained messages stay, and publishers of new ones will wait until some are deleted"
+        }
+        _ => "",
+    }
+}
+
+/// Nobody measures the largest queue, so these cannot be warnings.
+fn lowered_queue_limits(preview: &PlanPreview) -> impl Iterator<Item = String> {
+    let of_queue = [LimitCode::QueueMessages, LimitCode::QueueBytes].map(LimitCode::name);
+    let lowered = preview.lowered_quotas.iter();
+    let lowered = lowered.filter(move |quota| of_queue.contains(&quota.name.as_str()));
+    lowered.map(|quota| {
+        let (name, plan, limit) = (&quota.name, &preview.plan, count_text(quota.new_limit));
+        format!("{name}: plan {plan} allows {limit}. A queue that has more is then full")
+    })
 }
 
 fn table(preview: &PlanPreview) -> Table {
@@ -131,4 +158,47 @@ fn table(preview: &PlanPreview) -> Table {
         ]);
     }
     table
+}
+
+#[cfg(test)]
+mod tests {
+    use tessera_api_types::LoweredQuota;
+
+    use super::*;
+
+    fn preview(lowered: &[(&str, Option<u64>)]) -> PlanPreview {
+        let mut preview = PlanPreview::default();
+        (preview.plan, preview.reversible) = ("small".to_owned(), true);
+        for &(name, usage) in lowered {
+            let mut quota = LoweredQuota::default();
+            (quota.name, quota.new_limit, quota.usage) = (name.to_owned(), 10, usage);
+            quota.would_exceed = usage > Some(10);
+            preview.lowered_quotas.push(quota);
+        }
+        preview
+    }
+
+    #[test]
+    fn a_tenant_that_stores_more_than_the_plan_allows_hears_that_its_publishers_will_wait() {
+        for name in ["session_bytes", "retained_bytes"] {
+            assert!(warnings(&preview(&[(name, Some(10))])).is_empty());
+            let warning = warnings(&preview(&[(name, Some(11))])).remove(0);
+            let figures = format!("{name}: the tenant uses 11, and plan small allows 10. ");
+            assert!(warning.starts_with(&figures), "{warning}");
+            assert!(warning.contains("will wait"), "{warning}");
+        }
+        assert_eq!(
+            warnings(&preview(&[("sessions", Some(11))])),
+            ["sessions: the tenant uses 11, and plan small allows 10"]
+        );
+    }
+
+    #[test]
+    fn a_lower_limit_for_one_queue_is_named() {
+        let preview = preview(&[("sessions", None), ("queue_bytes", None)]);
+        assert_eq!(
+            lowered_queue_limits(&preview).collect::<Vec<_>>(),
+            ["queue_bytes: plan small allows 10. A queue that has more is then full"]
+        );
+    }
 }

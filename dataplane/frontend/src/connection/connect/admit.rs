@@ -62,10 +62,8 @@ impl Connecting {
             limits = Arc::new(for_integration(&limits));
             self.link.decoder.limits_mut().user_properties_max += EXTRA_USER_PROPERTIES;
         }
-        // A decoder with limits of its own takes more memory.
-        if limits.packet_bytes_max != self.state.decode_limits.packet_bytes_max {
-            self.link.decoder.limits_mut().packet_bytes_max = limits.packet_bytes_max;
-        }
+        let decoder = &mut self.link.decoder;
+        decoder.set_packet_bytes_max(limits.packet_bytes_max);
         let checked = self
             .link
             .inbound

@@ -2,10 +2,10 @@
 
 use tessera_frontend::DropReason;
 use tessera_mqtt::{Ack, Packet, Publish, Qos, ReasonCode};
-use tessera_tenancy::LimitCode;
 use tessera_tenancy::QueueOverflow::{DropNewest, DropOldest, RefusePublisher};
+use tessera_tenancy::{LimitCode, TenantSettings};
 
-use super::{overflowing, set};
+use super::overflowing;
 use crate::client::{Device, Hello, id, message};
 use crate::harness::{ACME, BETA, Harness, free_but, set_tenant_with, tenant_id};
 
@@ -15,6 +15,13 @@ const FITTING: usize = 67;
 /// After these there is room for less than two of the large ones.
 const WILL: usize = 60_000;
 const QOS2: Qos = Qos::ExactlyOnce;
+
+/// Gives the tenant these settings, queues of 64 `MiB`, and a high publish rate.
+fn set(harness: &Harness, tenant: u8, settings: TenantSettings) {
+    let limits = free_but(LimitCode::PublishesPerSecond, 1_000_000);
+    let limits = limits.with(LimitCode::QueueBytes, Some(64 << 20));
+    harness.change(set_tenant_with(tenant, limits, settings));
+}
 
 /// A session with a subscription whose client is not connected.
 async fn away(harness: &Harness, tenant: u8, client: &'static str, filters: &[&str]) {

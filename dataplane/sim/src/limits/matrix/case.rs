@@ -21,7 +21,7 @@ use crate::limits::traffic::{self, Worker};
 /// A setting is on from so many units on, and uses from this number on need it.
 const FEATURE_UNITS: u64 = 3;
 /// A value that holds if none was set is tried if it is at most this.
-const UNSET_TRIED_MAX: u64 = 100;
+const UNSET_TRIED_MAX: u64 = 128;
 
 #[derive(Debug, Clone, Copy)]
 pub(super) enum Row {
