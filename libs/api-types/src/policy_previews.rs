@@ -5,7 +5,7 @@ use utoipa::ToSchema;
 
 use crate::policies::DeviceAction;
 
-/// What other statements would do to the connections that use a shared policy. Each counts once, for its gravest effect.
+/// What other statements would do to the connections and queues that use a shared policy. Each connection counts once, for its gravest effect.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 #[non_exhaustive]
 pub struct PolicyPreview {
@@ -15,7 +15,7 @@ pub struct PolicyPreview {
     pub disconnected: u64,
     /// Those that may publish to their last topic now, but could not then.
     pub refused: u64,
-    /// Those with a subscription that would get only a part of what it matches (setting `wide_subscriptions`).
+    /// Those with a subscription that would get only a part of what it matches, or nothing, while the connection stays.
     pub filtered: u64,
     /// Connections that may use the policy, but were not judged: they were too busy, or beyond the 10,000 of their node.
     pub not_examined: u64,
@@ -23,6 +23,13 @@ pub struct PolicyPreview {
     pub nodes_missing: u32,
     /// At most 20 of the affected connections, the gravest first.
     pub examples: Vec<AffectedConnection>,
+    /// Messages in the queues of sessions, online or offline, that their readers would not be allowed to get. Such a message is
+    /// dropped when it is due.
+    #[serde(default)]
+    pub queued_denied: u64,
+    /// There may be more of those, because not all queued messages were judged. A preview judges up to 100,000.
+    #[serde(default)]
+    pub queued_incomplete: bool,
 }
 
 /// A connection that a policy would affect.

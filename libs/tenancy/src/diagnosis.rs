@@ -248,6 +248,18 @@ pub struct Preview {
     pub not_examined: u64,
     /// At most [`Preview::EXAMPLES_MAX`], the gravest first.
     pub examples: Vec<PreviewExample>,
+    /// What it would do to the queues of sessions. Only the node that leads the tenant's sessions judges them.
+    #[serde(default)]
+    pub queues: QueuesPreview,
+}
+
+/// What other statements of a shared policy would do to the queues of the sessions that use it.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+pub struct QueuesPreview {
+    /// Whether all queued messages were judged.
+    pub is_complete: bool,
+    /// Messages that their readers would not be allowed to get.
+    pub denied: u64,
 }
 
 impl Preview {
@@ -277,6 +289,7 @@ impl Preview {
         ] {
             *sum = sum.saturating_add(more);
         }
+        self.queues = self.queues.max(other.queues);
         for example in other.examples {
             self.add_example(example);
         }
@@ -314,7 +327,7 @@ pub enum PreviewEffect {
     Disconnected,
     /// Its next message would be refused if it had the same topic as its last one.
     Refused,
-    /// One of its subscriptions would get only a part of what it matches.
+    /// One of its subscriptions would get only a part of what it matches, or nothing.
     Filtered,
 }
 

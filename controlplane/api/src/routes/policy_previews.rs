@@ -25,10 +25,10 @@ pub(crate) fn resource() -> Resource {
     Resource::new(OpenApiRouter::new().routes(routes!(preview_policy)))
 }
 
-/// Tells what other statements of a shared policy would do to the devices that are connected now.
+/// Tells what other statements of a shared policy would do to connected devices and to queued messages.
 ///
 /// Nothing is changed. Each connection that uses the policy judges its subscriptions and the topic to which it published
-/// last. Wills and offline sessions are not judged. A tenant has one preview at a time; another one gets 429.
+/// last. The queues of all sessions are judged, but no wills. A tenant has one preview at a time; another one gets 429.
 #[utoipa::path(post, path = "/v1/tenants/{tenant}/policies/{policy}/preview", tag = "diagnosis",
     params(("tenant" = String, Path, description = "Its id or slug"),
         ("policy" = String, Path, description = "Its name")),
@@ -96,6 +96,8 @@ fn shape(collected: CollectedResponses<Preview>) -> PolicyPreview {
     shown.refused = all.refused;
     shown.filtered = all.filtered;
     shown.not_examined = all.not_examined;
+    shown.queued_denied = all.queues.denied;
+    shown.queued_incomplete = !all.queues.is_complete;
     shown.nodes_missing = collected.nodes_missing;
     shown.examples = all.examples.into_iter().map(shape_example).collect();
     shown

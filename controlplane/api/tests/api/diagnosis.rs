@@ -26,7 +26,7 @@ fn respond(request: &NodeRequest) -> NodeResponse {
         }
         DiagnosisRequest::Preview { .. } => {
             json!({"kind": "preview", "examined": 1, "disconnected": 1, "refused": 0,
-            "filtered": 0, "not_examined": 4,
+            "filtered": 0, "not_examined": 4, "queues": {"is_complete": false, "denied": 7},
             "examples": [{"client_id": "c", "username": "u", "effect": "disconnected", "action": "connect"}]})
         }
         DiagnosisRequest::Clients { .. }
@@ -146,6 +146,9 @@ async fn the_responses_of_all_nodes_are_put_together_and_a_missing_node_leaves_d
     ];
     assert_eq!(counts.map(|count| previewed.number(count)), [2, 2, 8, 1]);
     assert_eq!(previewed.field("/examples/1/action"), "connect");
+    // Two nodes that both believe that they lead have judged the same messages.
+    assert_eq!(previewed.number("/queued_denied"), 7);
+    assert_eq!(previewed.json()["queued_incomplete"], true);
 }
 
 #[tokio::test]

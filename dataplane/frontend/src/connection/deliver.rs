@@ -87,7 +87,7 @@ impl Session {
         }
         let checked = self.update_policy(&state.login).and_then(|()| {
             let wide = self.wide_subscriptions();
-            let denied = self.first_denied_at_once(0, wide);
+            let denied = self.first_denied_at_once(wide);
             self.finish_check(state, wide, denied.as_ref())
         });
         let denied = self.withhold_if_denied(checked, into, before);

@@ -2,6 +2,7 @@
 
 mod answers;
 mod error;
+mod paused;
 mod response_lock;
 mod resume;
 mod routes;
@@ -184,8 +185,11 @@ impl Serving {
             .unwrap_or(ReasonCode::UnspecifiedError))
     }
 
-    /// See [`Subscriber::store_memberships`].
+    /// See [`Subscriber::store_memberships`] and [`Self::unpause_allowed`].
     pub(super) async fn store_shared_subscriptions(&mut self) -> Result<(), End> {
+        if self.session.shared_memberships.must_judge_paused() {
+            return self.unpause_allowed().await;
+        }
         self.session.shared_memberships.note_stored();
         let outbox = Arc::clone(&self.session.outbox);
         let (writer, mut subscriber) = self.split(&outbox);

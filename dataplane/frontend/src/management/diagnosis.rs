@@ -1,12 +1,13 @@
 //! Carries out the requests that help a tenant to find a fault.
 //!
 //! `inspection` collects the facts about a client and a topic, and `nearest` finds the filter that almost matches.
-//! `preview` has connections judge another policy. `activity` reports message counts, denials and drops.
+//! `preview` has connections judge another policy, and `preview_queues` judges queued messages by it. `activity` reports message counts, denials and drops.
 
 mod activity;
 mod inspection;
 mod nearest;
 mod preview;
+mod preview_queues;
 
 use tessera_mqtt::{ClientId, TopicFilter};
 use tessera_tenancy::diagnosis::{DiagnosisRequest, DiagnosisResponse, TracePage, TraceSubject};

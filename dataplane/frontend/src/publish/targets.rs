@@ -66,6 +66,8 @@ pub(crate) struct InboxTarget {
     pub(crate) client: ClientId,
     pub(crate) incarnation: SessionIncarnation,
     pub(crate) terms: Terms,
+    /// A member of a shared subscription that its policy denies.
+    pub(crate) is_paused: bool,
 }
 
 /// Who receives a topic's messages.
@@ -391,13 +393,15 @@ impl Collector<'_> {
 
     fn add_inbox(&mut self, route: &Route, client: &ClientId, incarnation: SessionIncarnation) {
         let options = &route.options;
-        if options.no_local && self.publisher == Some(client) {
+        let is_paused = route.is_paused();
+        if options.no_local && !is_paused && self.publisher == Some(client) {
             return;
         }
         let empty = InboxTarget {
             client: client.clone(),
             incarnation,
             terms: Terms::default(),
+            is_paused,
         };
         self.found.has_integration |= empty.is_integration();
         if route.filter.share.is_some() {

@@ -292,6 +292,115 @@ async fn a_subscription_outlasts_a_policy_that_is_wrong_for_a_moment() {
     }
 }
 
+const JOBS: &str = "$share/g/jobs";
+
+/// A member of a group whose session has resumed under a policy that denies its subscription.
+async fn denied_member(harness: &Harness, hello: &Hello) -> Device {
+    let mut member = harness.connected(hello).await;
+    member.subscribe(JOBS, Qos::AtLeastOnce).await;
+    harness.change(set_policy(ACME, "one", &[(ALLOW, PUBLISH, "alarms")]));
+    while member.next_or_end().await.is_some() {}
+    let mut member = harness.connected(hello).await;
+    member.expect_nothing().await;
+    member
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_denied_member_takes_nothing_from_the_others_and_shares_again_when_it_is_allowed() {
+    for hello in Hello::of_every_kept_kind(ACME, "denied") {
+        let harness = Harness::start().await;
+        let mut other = harness
+            .connected(&Hello::persistent(ACME, "other").by("two"))
+            .await;
+        other.subscribe(JOBS, Qos::AtLeastOnce).await;
+        let mut writer = writer(&harness, "two").await;
+        let mut member = denied_member(&harness, &hello).await;
+        for qos in [Qos::AtMostOnce, Qos::AtLeastOnce] {
+            for job in ["1", "2", "3", "4"] {
+                writer.publish_message(message("jobs", job, qos)).await;
+                assert_eq!(other.receive_payload().await, job);
+            }
+            // A further wrong policy changes nothing.
+            harness.change(set_policy(ACME, "one", &[(ALLOW, PUBLISH, "up")]));
+            member.expect_nothing().await;
+        }
+        harness.change(set_policy(ACME, "one", &[(ALLOW, SUBSCRIBE, "jobs")]));
+        member.expect_nothing().await;
+        for _ in 0..2 {
+            writer.publish_acknowledged("jobs", "shared").await;
+        }
+        for receiver in [&mut member, &mut other] {
+            assert_eq!(receiver.receive_payload().await, "shared");
+        }
+        assert_eq!(denied(&harness), 0);
+        harness.stop().await;
+    }
+}
+
+#[tokio::test(start_paused = true)]
+async fn messages_wait_for_the_only_member_until_it_is_allowed_again() {
+    for is_online_then in [true, false] {
+        let (harness, hello) = (Harness::start().await, Hello::persistent(ACME, "denied"));
+        let mut writer = writer(&harness, "two").await;
+        denied_member(&harness, &hello).await.farewell().await;
+        let mut member = harness.connected(&hello).await;
+        writer.publish_acknowledged("jobs", "waiting").await;
+        member.expect_nothing().await;
+        let allow = || harness.change(set_policy(ACME, "one", &[(ALLOW, SUBSCRIBE, "jobs")]));
+        if is_online_then {
+            allow();
+        } else {
+            member.farewell().await;
+            allow();
+            member = harness.connected(&hello).await;
+        }
+        assert_eq!(member.receive_payload().await, "waiting");
+        // Only a member whose route is not paused gets QoS 0.
+        writer
+            .publish_message(message("jobs", "live", Qos::AtMostOnce))
+            .await;
+        assert_eq!(member.receive_payload().await, "live");
+        harness.stop().await;
+    }
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_paused_subscription_can_be_given_up() {
+    let harness = Harness::start().await;
+    let mut member = denied_member(&harness, &Hello::persistent(ACME, "denied")).await;
+    assert_eq!(member.unsubscribe(JOBS).await, [ReasonCode::Success]);
+    harness.change(set_policy(ACME, "one", &[(ALLOW, SUBSCRIBE, "jobs")]));
+    member.expect_nothing().await;
+    assert_eq!(harness.routes(ACME).await, 0);
+}
+
+#[tokio::test(start_paused = true)]
+async fn what_a_denied_member_is_given_while_it_connects_goes_to_the_others() {
+    const COUNT: u16 = 60;
+    let harness = Harness::start().await.unhurried();
+    let hello = Hello::persistent(ACME, "denied");
+    let mut member = harness.connected(&hello).await;
+    member.subscribe(JOBS, Qos::AtLeastOnce).await;
+    member.farewell().await;
+    let mut other = harness
+        .connected(&Hello::persistent(ACME, "other").by("two"))
+        .await;
+    other.subscribe(JOBS, Qos::AtLeastOnce).await;
+    let mut writer = writer(&harness, "two").await;
+    harness.change(set_policy(ACME, "one", &[(ALLOW, PUBLISH, "alarms")]));
+    // Its CONNACK comes before the pause is stored.
+    let mut member = harness.connected(&hello).await;
+    for number in 1..=COUNT {
+        writer
+            .publish("jobs", "job", Qos::AtLeastOnce, number)
+            .await;
+    }
+    other.receive_all(COUNT.into()).await;
+    assert_eq!(member.ended_with().await, ReasonCode::NotAuthorized);
+    harness.connected(&hello).await.expect_nothing().await;
+    assert_eq!(denied(&harness), 0);
+}
+
 #[tokio::test(start_paused = true)]
 async fn a_deny_rule_for_the_writer_takes_no_acknowledged_message_back() {
     for hello in Hello::of_every_kept_kind(ACME, "reader") {

@@ -126,7 +126,7 @@ async fn a_connected_gateway_follows_its_label() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn a_subscription_of_the_former_site_ends_also_if_it_is_shared() {
+async fn a_subscription_of_the_former_site_gets_nothing_also_if_it_is_shared() {
     for group in ["", "$share/g/"] {
         let (harness, mut backend) = start().await;
         let hello = Hello::persistent(ACME, "gateway").by("two");

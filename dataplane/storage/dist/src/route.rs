@@ -29,13 +29,22 @@ pub enum Receiver {
     },
 }
 
+impl Route {
+    /// Whether it leads to a member of a shared subscription that must not be given messages now. It still makes them wait for
+    /// the other members.
+    pub const fn is_paused(&self) -> bool {
+        self.filter.share.is_some() && self.options.no_local
+    }
+}
+
 /// How the messages of a route are delivered: the subscription options (MQTT 5, 3.8.3.1) that
 /// matter after SUBSCRIBE, and the subscription identifier (3.8.2.1.2).
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash, PartialOrd, Ord)]
 pub struct RouteOptions {
     /// The maximum QoS that was granted.
     pub qos: Qos,
-    /// Do not send messages back to the client that published them.
+    /// Do not send messages back to the client that published them. MQTT forbids that for a shared subscription
+    /// (MQTT-3.8.3-4), so there it marks a [paused](Route::is_paused) member.
     pub no_local: bool,
     /// Keep the RETAIN flag of the publisher.
     pub retain_as_published: bool,

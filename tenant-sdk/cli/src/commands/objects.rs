@@ -67,9 +67,9 @@ pub(crate) enum ObjectAction {
 #[derive(Debug, clap::Args)]
 pub(crate) struct SetArgs {
     /// Tenant ID or slug.
-    tenant: String,
+    pub(super) tenant: String,
     /// Name: lowercase letters, digits and hyphens.
-    name: String,
+    pub(super) name: String,
     #[command(flatten)]
     wait: WaitArgs,
 }

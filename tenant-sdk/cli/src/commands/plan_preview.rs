@@ -39,24 +39,27 @@ pub(super) async fn confirm(
         result => result.with_context(|| format!("changing tenant {tenant}"))?,
     };
     note_consequences(&preview);
-    let can_ask =
-        io::stdin().is_terminal() && io::stdout().is_terminal() && io::stderr().is_terminal();
     let costs_more = preview
         .charges
         .as_ref()
         .is_some_and(|charges| charges.increase > 0);
-    if can_ask && !is_confirmed && (costs_more || !warnings(&preview).is_empty()) {
-        note("Change the plan? [y/N]");
-        let mut answer = String::new();
-        io::stdin()
-            .read_line(&mut answer)
-            .context("reading the answer")?;
-        ensure!(
-            matches!(answer.trim(), "y" | "Y" | "yes"),
-            "the plan was not changed"
-        );
+    if !is_confirmed && (costs_more || !warnings(&preview).is_empty()) {
+        ensure!(agrees("Change the plan?")?, "the plan was not changed");
     }
     Ok(())
+}
+
+/// Asks the person at the terminal. A script is not asked, and agrees.
+pub(super) fn agrees(question: &str) -> anyhow::Result<bool> {
+    if !(io::stdin().is_terminal() && io::stdout().is_terminal() && io::stderr().is_terminal()) {
+        return Ok(true);
+    }
+    note(&format!("{question} [y/N]"));
+    let mut answer = String::new();
+    io::stdin()
+        .read_line(&mut answer)
+        .context("reading the answer")?;
+    Ok(matches!(answer.trim(), "y" | "Y" | "yes"))
 }
 
 fn note_consequences(preview: &PlanPreview) {

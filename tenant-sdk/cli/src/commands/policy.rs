@@ -1,18 +1,24 @@
 //! `tessera policy`: policies that credentials share, and what a policy decides.
 
-use anyhow::Context as _;
+use std::time::Duration;
+
+use anyhow::{Context as _, ensure};
 use tessera_api_types::{
-    DeviceAction, ObjectInfo, PolicyPreview, PolicyPut, PolicyRename, PolicyTest, PolicyVariable,
-    SharedPolicy,
+    DeviceAction, ErrorCode, ObjectInfo, PolicyPreview, PolicyPut, PolicyRename, PolicyTest,
+    PolicyVariable, SharedPolicy,
 };
 use tessera_sdk::rest::Client;
 
 use super::WaitArgs;
 use super::objects::{MANAGED_BY, ObjectAction, Printed, SetArgs, managed_by, show_written};
+use super::plan_preview::agrees;
 use super::policy_args::{RuleArgs, statements_text};
 use super::tenant::key_value;
 use crate::access::ApiArgs;
-use crate::output::{Format, Table, json_text, print, print_text, yes_or_no};
+use crate::output::{Format, Table, json_text, note, print, print_text, yes_or_no};
+
+/// How long a change waits for its preview. It may be urgent, so then it goes on without one.
+const PREVIEW_TIME_MAX: Duration = Duration::from_secs(10);
 
 #[derive(Debug, clap::Args)]
 pub(crate) struct PolicyCommandArgs {
@@ -32,8 +38,11 @@ enum Action {
         set: SetArgs,
         #[command(flatten)]
         rules: RuleArgs,
+        /// Do not check first whether the rules deny queued messages.
+        #[arg(long)]
+        yes: bool,
     },
-    /// Preview how new rules would affect connected devices. Changes nothing.
+    /// Preview how new rules would affect connected devices and queued messages. Changes nothing.
     Preview(PreviewArgs),
     /// Rename a shared policy. It stays attached wherever it is used.
     Rename {
@@ -112,9 +121,12 @@ impl PolicyCommandArgs {
         let (client, format) = (self.api.client()?, self.api.output);
         match self.action {
             Action::Object(action) => action.run::<SharedPolicy>(&client, format).await,
-            Action::Set { set, rules } => {
-                set.put::<SharedPolicy>(&client, format, &put_of(&rules))
-                    .await
+            Action::Set { set, rules, yes } => {
+                let put = put_of(&rules);
+                if !yes {
+                    confirm(&client, &set, &put).await?;
+                }
+                set.put::<SharedPolicy>(&client, format, &put).await
             }
             Action::Preview(preview) => preview.run(&client, format).await,
             Action::Rename {
@@ -142,6 +154,47 @@ fn put_of(rules: &RuleArgs) -> PolicyPut {
     put
 }
 
+/// Tells how many queued messages a change would deny. If there are any, a person at a terminal must agree.
+async fn confirm(client: &Client, set: &SetArgs, put: &PolicyPut) -> anyhow::Result<()> {
+    let preview = client.api().preview_policy(&set.tenant, &set.name, put);
+    let preview = match tokio::time::timeout(PREVIEW_TIME_MAX, preview).await {
+        Ok(Ok(preview)) => Some(preview),
+        // Nobody uses a new policy yet. The change itself says what is wrong with its rules.
+        Ok(Err(error))
+            if matches!(
+                error.code(),
+                Some(ErrorCode::NotFound | ErrorCode::ValidationFailed)
+            ) =>
+        {
+            return Ok(());
+        }
+        Ok(Err(_)) | Err(_) => None,
+    };
+    match preview.as_ref().map(queued_text) {
+        None => note("warning: could not check whether these rules deny queued messages"),
+        Some(None) => {}
+        Some(Some(text)) => note(&format!("warning: {text}")),
+    }
+    if preview.is_some_and(|preview| preview.queued_denied > 0) {
+        ensure!(agrees("Change the policy?")?, "the policy was not changed");
+    }
+    Ok(())
+}
+
+/// `None`: no queued message would be denied.
+fn queued_text(preview: &PolicyPreview) -> Option<String> {
+    let at_least = match (preview.queued_denied, preview.queued_incomplete) {
+        (0, false) => return None,
+        (0, true) => return Some("not all queued messages could be checked".to_owned()),
+        (_, true) => "at least ",
+        (_, false) => "",
+    };
+    let denied = preview.queued_denied;
+    Some(format!(
+        "queued messages that these rules deny: {at_least}{denied}. Each is dropped when it is due"
+    ))
+}
+
 impl PreviewArgs {
     async fn run(self, client: &Client, format: Format) -> anyhow::Result<()> {
         let (name, put) = (&self.name, put_of(&self.rules));
@@ -165,6 +218,9 @@ fn preview_text(preview: &PolicyPreview) -> String {
             "incomplete: connections not examined: {}, nodes without an answer: {}\n",
             preview.not_examined, preview.nodes_missing
         );
+    }
+    if let Some(queued) = queued_text(preview) {
+        text += &(queued + "\n");
     }
     if preview.examples.is_empty() {
         return text;

@@ -187,6 +187,10 @@ impl Session {
         read_at: Duration,
     ) -> bool {
         let is_taken = match self.denied(state, fetched) {
+            Ok(denied) if !denied.is_empty() && self.must_return_shared(fetched) => {
+                self.outbox.end(EndReason::SubscriptionDenied);
+                false
+            }
             Ok(denied) if self.are_denials_final(state, &denied) => {
                 let stamped = self
                     .is_integration()

@@ -1,5 +1,6 @@
 //! What another policy would do to this connection. The same checks judge it as judge a real change.
 
+use tessera_mqtt::FilterSpec;
 use tessera_tenancy::diagnosis::{PreviewEffect, PreviewExample};
 use tessera_tenancy::{Action, Policy, WideSubscriptions};
 
@@ -27,29 +28,17 @@ impl Session {
 
     async fn gravest_conflict(&mut self) -> Option<Conflict> {
         let wide = self.wide_subscriptions();
-        let disconnected = self
-            .denied_subscription(wide, PreviewEffect::Disconnected)
-            .await;
-        match disconnected.or_else(|| self.denied_publish()) {
-            None if wide == WideSubscriptions::Filter => {
-                self.denied_subscription(WideSubscriptions::Refuse, PreviewEffect::Filtered)
-                    .await
+        if let Some(filter) = self.first_denied(wide).await {
+            return Some(conflict_of(PreviewEffect::Disconnected, &filter));
+        }
+        let is_filtered = wide == WideSubscriptions::Filter || self.keeps_denied_subscriptions;
+        match self.denied_publish() {
+            None if is_filtered => {
+                let filter = self.first_not_wholly_allowed().await?;
+                Some(conflict_of(PreviewEffect::Filtered, &filter))
             }
             conflict => conflict,
         }
-    }
-
-    async fn denied_subscription(
-        &mut self,
-        wide: WideSubscriptions,
-        effect: PreviewEffect,
-    ) -> Option<Conflict> {
-        let filter = self.first_denied(wide).await?;
-        let action = match filter.is_shared() {
-            true => Action::SubscribeShared,
-            false => Action::Subscribe,
-        };
-        Some((effect, action, filter.to_string()))
     }
 
     /// The client's last topic, if it is allowed now and would not be then.
@@ -59,4 +48,12 @@ impl Session {
         let topic = String::from_utf8_lossy(&last.topic);
         is_newly_denied.then(|| (PreviewEffect::Refused, last.action, topic.into_owned()))
     }
+}
+
+fn conflict_of(effect: PreviewEffect, filter: &FilterSpec) -> Conflict {
+    let action = match filter.is_shared() {
+        true => Action::SubscribeShared,
+        false => Action::Subscribe,
+    };
+    (effect, action, filter.to_string())
 }

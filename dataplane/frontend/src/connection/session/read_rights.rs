@@ -4,7 +4,7 @@
 //! setting `wide_subscriptions` is `filter`, it must allow only some of them, and the outbox checks each message.
 //!
 //! It does so too for a resumed session with a subscription that is denied now. That subscription stays, because the policy may
-//! be wrong only for a moment, and most clients never subscribe again while their session is present.
+//! be wrong only for a moment, and most clients never subscribe again while their session is present. A shared one is paused.
 
 use tessera_inbox::Queued;
 use tessera_login::LoggedIn;
@@ -66,32 +66,57 @@ impl Session {
         self.subscriptions.len() > JUDGED_PER_TURN
     }
 
-    /// The first denied one of the subscriptions that one turn judges, from a position on.
-    pub(crate) fn first_denied_at_once(
+    /// Of the subscriptions that one turn judges, the first that is denied and so ends the connection.
+    pub(crate) fn first_denied_at_once(&self, wide: WideSubscriptions) -> Option<FilterSpec> {
+        self.find_subscription_at_once(0, |session, filter| session.ends_connection(filter, wide))
+    }
+
+    /// The same of all subscriptions.
+    pub(super) async fn first_denied(&mut self, wide: WideSubscriptions) -> Option<FilterSpec> {
+        self.find_subscription(|session, filter| session.ends_connection(filter, wide))
+            .await
+    }
+
+    /// The first subscription of which the policy denies some topics or all, also if it stays.
+    pub(super) async fn first_not_wholly_allowed(&mut self) -> Option<FilterSpec> {
+        let wide = WideSubscriptions::Refuse;
+        self.find_subscription(|session, filter| !session.may_subscribe(filter, wide))
+            .await
+    }
+
+    fn ends_connection(&self, filter: &FilterSpec, wide: WideSubscriptions) -> bool {
+        let stays = match filter.is_shared() {
+            true => self.shared_memberships.is_paused(filter),
+            false => self.keeps_denied_subscriptions,
+        };
+        !stays && !self.may_subscribe(filter, wide)
+    }
+
+    /// It borrows the session mutably, because that is not `Sync`.
+    async fn find_subscription(
+        &mut self,
+        is_denied: impl Fn(&Self, &FilterSpec) -> bool + Copy,
+    ) -> Option<FilterSpec> {
+        for from in (0..self.subscriptions.len()).step_by(JUDGED_PER_TURN) {
+            yield_between_judgements(from, &self.device).await;
+            if let Some(denied) = self.find_subscription_at_once(from, is_denied) {
+                return Some(denied);
+            }
+        }
+        None
+    }
+
+    fn find_subscription_at_once(
         &self,
         from: usize,
-        wide: WideSubscriptions,
+        is_denied: impl Fn(&Self, &FilterSpec) -> bool,
     ) -> Option<FilterSpec> {
         // An integration gives up its former filters itself, after it has subscribed to the new ones.
         if self.device.may_do_all() || self.is_integration() {
             return None;
         }
         let mut filters = self.subscriptions.filters_from(from).take(JUDGED_PER_TURN);
-        filters.find(|filter| {
-            let stays = self.keeps_denied_subscriptions && !filter.is_shared();
-            !stays && !self.may_subscribe(filter, wide)
-        })
-    }
-
-    /// The first denied one of all subscriptions. It borrows the session mutably, because that is not `Sync`.
-    pub(super) async fn first_denied(&mut self, wide: WideSubscriptions) -> Option<FilterSpec> {
-        for from in (0..self.subscriptions.len()).step_by(JUDGED_PER_TURN) {
-            yield_between_judgements(from, &self.device).await;
-            if let Some(denied) = self.first_denied_at_once(from, wide) {
-                return Some(denied);
-            }
-        }
-        None
+        filters.find(|filter| is_denied(self, filter))
     }
 
     /// Checks all subscriptions against the current policy and setting. An error: the connection must end.

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use tessera_inbox::SharedMembership;
+use tessera_inbox::{NewSubscription, SharedMembership};
 use tessera_mqtt::FilterSpec;
 
 use crate::outbox::Signals;
@@ -26,6 +26,12 @@ struct Memberships {
     /// A shared subscription of this transient session has a stored member now, so this session's membership must be
     /// stored too.
     must_store: bool,
+    /// The subscriptions that the client keeps although its policy denies them.
+    paused: BTreeMap<FilterSpec, NewSubscription>,
+    /// The policy has changed since those were judged.
+    must_judge_paused: bool,
+    /// This connection has paused one, and was a member like any other until then.
+    is_newly_paused: bool,
 }
 
 impl SharedMemberships {
@@ -34,6 +40,9 @@ impl SharedMemberships {
             let memberships = self.get_mut();
             memberships.may_have_messages |= signals.shared_available;
             memberships.must_store |= signals.store_shared;
+        }
+        if let Some(memberships) = self.0.as_mut().filter(|_| signals.credential_changed) {
+            memberships.must_judge_paused = !memberships.paused.is_empty();
         }
     }
 
@@ -53,7 +62,45 @@ impl SharedMemberships {
     pub(crate) fn leave(&mut self, filter: &FilterSpec) {
         if let Some(memberships) = &mut self.0 {
             memberships.by_filter.remove(filter);
+            memberships.paused.remove(filter);
         }
+    }
+
+    pub(crate) fn pause(&mut self, subscriptions: &[&NewSubscription]) {
+        for &subscription in subscriptions {
+            let filter = subscription.filter.detached();
+            let own = NewSubscription {
+                filter: filter.clone(),
+                ..*subscription
+            };
+            self.get_mut().paused.insert(filter, own);
+        }
+    }
+
+    pub(crate) fn is_paused(&self, filter: &FilterSpec) -> bool {
+        let memberships = self.0.as_deref();
+        memberships.is_some_and(|memberships| memberships.paused.contains_key(filter))
+    }
+
+    pub(crate) fn note_newly_paused(&mut self) {
+        self.get_mut().is_newly_paused = true;
+    }
+
+    pub(crate) fn is_newly_paused(&self) -> bool {
+        let memberships = self.0.as_deref();
+        memberships.is_some_and(|memberships| memberships.is_newly_paused)
+    }
+
+    pub(crate) fn must_judge_paused(&self) -> bool {
+        let memberships = self.0.as_deref();
+        memberships.is_some_and(|memberships| memberships.must_judge_paused)
+    }
+
+    /// The connection judges the paused subscriptions, which are returned.
+    pub(crate) fn judge_paused(&mut self) -> Vec<NewSubscription> {
+        let memberships = self.get_mut();
+        memberships.must_judge_paused = false;
+        memberships.paused.values().cloned().collect()
     }
 
     pub(crate) fn filters(&self) -> impl Iterator<Item = &FilterSpec> {
@@ -82,9 +129,11 @@ impl SharedMemberships {
         earlier
     }
 
+    /// Whether what is stored of the memberships may have to change.
     pub(crate) fn must_store(&self) -> bool {
         let memberships = self.0.as_deref();
-        memberships.is_some_and(|memberships| memberships.must_store)
+        memberships
+            .is_some_and(|memberships| memberships.must_store || memberships.must_judge_paused)
     }
 
     pub(crate) fn note_stored(&mut self) {

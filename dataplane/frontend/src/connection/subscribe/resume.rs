@@ -13,6 +13,14 @@ use crate::connection::session::subscriptions::SubscriptionLocation;
 use crate::connection::{End, Serving};
 use crate::outbox::EndReason;
 
+/// Stored subscriptions, by what becomes of them.
+#[derive(Debug, Default)]
+struct Judged {
+    /// Each with whether it is [paused](super::paused).
+    kept: Vec<(StoredSubscription, bool)>,
+    removed: Vec<FilterSpec>,
+}
+
 impl Serving {
     /// Writes CONNACK, then loads the subscriptions of a resumed session. The client's next packets wait for that.
     pub(crate) async fn load_subscriptions(&mut self) -> Result<(), End> {
@@ -44,41 +52,40 @@ impl Subscriber<'_> {
                 return Ok(());
             };
             after = Some(last.filter.clone());
-            let (kept, removed) = self.judge_page(page, &mut are_denials_final).await?;
-            let taken = self.take_over_page(kept, removed).await;
+            let judged = self.judge_page(page, &mut are_denials_final).await?;
+            let taken = self.take_over_page(judged).await;
             taken.map_err(|error| end_without_answer(&error))?;
         }
     }
 
-    /// Divides stored subscriptions into those that the client may keep, and the filters of the others.
     async fn judge_page(
         &mut self,
         page: Vec<StoredSubscription>,
         are_denials_final: &mut bool,
-    ) -> Result<(Vec<StoredSubscription>, Vec<FilterSpec>), End> {
-        let (mut kept, mut removed) = (Vec::with_capacity(page.len()), Vec::new());
+    ) -> Result<Judged, End> {
+        let mut judged = Judged::default();
         for (at, stored) in page.into_iter().enumerate() {
             let mut is_allowed = self.is_allowed(&stored.filter);
             if !is_allowed && !std::mem::replace(are_denials_final, true) {
                 Box::pin(self.catch_up_rights()).await?;
                 is_allowed = self.is_allowed(&stored.filter);
             }
-            // A message that one member must not get would be lost for its whole group.
-            if is_dead(&stored.filter) || (!is_allowed && stored.filter.is_shared()) {
-                removed.push(stored.filter);
+            if is_dead(&stored.filter) {
+                judged.removed.push(stored.filter);
             } else {
                 if !is_allowed {
                     self.session.keeps_denied_subscriptions = true;
                     self.session.outbox.start_filtering(&self.state.login);
                 }
-                kept.push(stored);
+                let is_paused = !is_allowed && stored.filter.is_shared();
+                judged.kept.push((stored, is_paused));
             }
             yield_between_judgements(at + 1, &self.session.device).await;
         }
-        Ok((kept, removed))
+        Ok(judged)
     }
 
-    fn is_allowed(&self, filter: &FilterSpec) -> bool {
+    pub(super) fn is_allowed(&self, filter: &FilterSpec) -> bool {
         let session = &self.session;
         session.is_integration() || session.may_subscribe(filter, session.wide_subscriptions())
     }
@@ -97,39 +104,46 @@ impl Subscriber<'_> {
 
     /// Removes the subscriptions that cannot stay, and finishes changes that an earlier connection began. If
     /// that fails the connection must end: its routes would differ from the subscriptions that it answers for.
-    async fn take_over_page(
-        &mut self,
-        kept: Vec<StoredSubscription>,
-        removed: Vec<FilterSpec>,
-    ) -> Result<(), UnknownOutcome> {
+    async fn take_over_page(&mut self, judged: Judged) -> Result<(), UnknownOutcome> {
         let (mut leaving, mut intended) = (Vec::new(), Vec::new());
-        for stored in kept {
-            let StoredSubscription {
-                filter,
-                options,
-                subscription_id,
-                state: stage,
-            } = stored;
-            match stage {
-                SubscriptionState::Leaving => {
+        let (mut to_pause, mut still_paused) = (Vec::new(), Vec::new());
+        for (stored, is_paused) in judged.kept {
+            let (filter, qos) = (stored.filter, stored.options.qos);
+            let subscription = || NewSubscription {
+                filter: filter.clone(),
+                options: stored.options,
+                subscription_id: stored.subscription_id,
+            };
+            match (stored.state, is_paused) {
+                (SubscriptionState::Leaving, _) => {
                     leaving.push(filter);
                     continue;
                 }
-                SubscriptionState::Intended => intended.push(NewSubscription {
-                    filter: filter.clone(),
-                    options,
-                    subscription_id,
-                }),
-                SubscriptionState::Confirmed => {}
+                (SubscriptionState::Intended, false) => intended.push(subscription()),
+                (SubscriptionState::Intended, true) => still_paused.push(subscription()),
+                (SubscriptionState::Confirmed, true) => to_pause.push(subscription()),
+                (SubscriptionState::Confirmed, false) => {}
             }
-            self.join_shared(&filter, options.qos);
+            if !is_paused {
+                self.join_shared(&filter, qos);
+            }
             let known = &mut self.session.subscriptions;
             known.insert(&filter, SubscriptionLocation::Inbox);
         }
-        self.remove_stored(removed).await?;
+        let paused = self.pause(&to_pause, &still_paused).await;
+        self.go_on_unless_unknown(paused)?;
+        self.remove_stored(judged.removed).await?;
         self.remove_routes(leaving).await?;
-        let intended: Vec<_> = intended.iter().collect();
-        match self.add_routes(&intended).await {
+        let added = self.add_routes(&Vec::from_iter(&intended)).await;
+        self.go_on_unless_unknown(added)
+    }
+
+    /// What follows from a change of the routes that no packet of the client has asked for.
+    pub(super) fn go_on_unless_unknown(
+        &self,
+        changed: Result<(), SubscribeError>,
+    ) -> Result<(), UnknownOutcome> {
+        match changed {
             Ok(()) => Ok(()),
             Err(SubscribeError::Unknown(error)) if !error.is_disk_full() => Err(error),
             // A client must be able to take its messages while the disk is full, because that makes room.

@@ -187,10 +187,25 @@ impl Subscriber<'_> {
         if subscriptions.is_empty() {
             return Ok(());
         }
+        self.write_routes(subscriptions, false).await?;
+        let filters = subscriptions.iter().map(|new| new.filter.clone());
+        self.confirm(filters.collect());
+        Ok(())
+    }
+
+    /// Only shared subscriptions can be [paused](tessera_dist::Route::is_paused).
+    pub(super) async fn write_routes(
+        &mut self,
+        subscriptions: &[&NewSubscription],
+        are_paused: bool,
+    ) -> Result<(), SubscribeError> {
         let routes = subscriptions.iter().map(|new| {
             let options = RouteOptions {
                 qos: new.options.qos,
-                no_local: new.options.no_local,
+                no_local: match new.filter.is_shared() {
+                    true => are_paused,
+                    false => new.options.no_local,
+                },
                 retain_as_published: new.options.retain_as_published,
                 subscription_id: new.subscription_id,
             };
@@ -200,8 +215,6 @@ impl Subscriber<'_> {
         let (dist, receiver, owner) = (&self.state.dist, self.receiver(), self.stored().epoch);
         let added = dist.add_routes(self.tenant.id, &receiver, &routes, owner);
         added.await?;
-        let filters = subscriptions.iter().map(|new| new.filter.clone());
-        self.confirm(filters.collect());
         Ok(())
     }
 

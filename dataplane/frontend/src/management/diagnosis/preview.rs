@@ -46,6 +46,22 @@ impl Frontend {
         statements: Statements,
     ) -> Result<Preview, ReadError> {
         let (policy, deadline) = (Policy::Statements(statements), Instant::now() + TIME_MAX);
+        let (connections, queues) = tokio::join!(
+            self.preview_connections(tenant, (shared, &policy), deadline),
+            self.preview_queues(tenant, (shared, &policy), deadline)
+        );
+        Ok(Preview {
+            queues,
+            ..connections?
+        })
+    }
+
+    async fn preview_connections(
+        &self,
+        tenant: TenantId,
+        (shared, policy): (ObjectId, &Policy),
+        deadline: Instant,
+    ) -> Result<Preview, ReadError> {
         let (users, unsearched) = self
             .users_of(tenant, (shared, policy.clone()), deadline)
             .await?;

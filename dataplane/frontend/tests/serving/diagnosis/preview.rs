@@ -1,7 +1,7 @@
 //! The preview of a shared policy says what the real change then does.
 
 use tessera_mqtt::{Qos, ReasonCode};
-use tessera_tenancy::diagnosis::{DiagnosisRequest, DiagnosisResponse, Preview};
+use tessera_tenancy::diagnosis::{DiagnosisRequest, DiagnosisResponse, Preview, QueuesPreview};
 use tessera_tenancy::object::SharedPolicy;
 use tessera_tenancy::{
     Action, ChangeBody, Effect, LimitValues, ObjectId, Policy, Statement, Statements, TenantObject,
@@ -158,4 +158,71 @@ async fn a_wide_subscription_may_be_filtered_and_a_denied_connect_ends_all() {
         (wide.is_served().await, apart.is_served().await),
         (true, false)
     );
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_connection_that_has_resumed_with_a_denied_subscription_is_judged_too() {
+    for filter in ["down/a", "$share/g/down/a"] {
+        let harness = start(WideSubscriptions::Refuse).await;
+        let hello = Hello::persistent(ACME, "a");
+        device(&harness, &hello, filter, "up/a")
+            .await
+            .farewell()
+            .await;
+        put_policy(&harness, ACME, allowing("up/#", "wrong"));
+        let _resumed = harness.connected(&hello).await;
+        let still_wrong = preview(&harness, allowing("up/#", "down/b")).await;
+        assert_eq!(counts(&still_wrong), [1, 0, 0, 1]);
+        assert_eq!(still_wrong.examples[0].topic.as_deref(), Some(filter));
+        let right = preview(&harness, allowing("up/#", "down/#")).await;
+        assert_eq!(counts(&right), [1, 0, 0, 0]);
+        harness.stop().await;
+    }
+}
+
+#[tokio::test(start_paused = true)]
+async fn the_queued_messages_that_are_counted_are_those_that_the_real_change_drops() {
+    /// More than one page.
+    const EACH: usize = 260;
+    let harness = start(WideSubscriptions::Refuse).await;
+    let readers = [
+        Hello::persistent(ACME, "a"),
+        Hello::persistent(ACME, "c"),
+        Hello::persistent(ACME, "other-login").by("two"),
+        Hello::persistent(BETA, "neighbour"),
+    ];
+    for hello in &readers {
+        device(&harness, hello, "down/#", "up/a")
+            .await
+            .farewell()
+            .await;
+    }
+    for tenant in [ACME, BETA] {
+        let mut writer = harness
+            .connected(&Hello::new(tenant, "writer").by("two"))
+            .await;
+        for topic in ["down/a", "down/b"].repeat(EACH) {
+            writer.publish_acknowledged(topic, "").await;
+        }
+    }
+    let narrow = || allowing("up/#", "down/{client_id}");
+    for (statements, denied) in [(allowing("up/#", "down/+"), 0), (narrow(), 3 * EACH as u64)] {
+        let is_complete = true;
+        let queues = preview(&harness, statements).await.queues;
+        assert_eq!(
+            queues,
+            QueuesPreview {
+                is_complete,
+                denied
+            }
+        );
+    }
+
+    put_policy(&harness, ACME, narrow());
+    for (hello, allowed) in readers.iter().zip([EACH, 0]) {
+        let mut reader = harness.connected(hello).await;
+        reader.receive_all(allowed).await;
+        reader.expect_nothing().await;
+    }
+    assert_eq!(crate::reauthorised::denied(&harness), 3 * EACH as u64);
 }

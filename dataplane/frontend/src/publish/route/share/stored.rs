@@ -16,9 +16,10 @@ impl Members for Stored<'_> {
         self.0.stored.len()
     }
 
-    /// Of a client of another node only the length of its queue is known, not its window.
+    /// Of a client of another node only the length of its queue is known, not its window. A paused member counts as absent.
     fn has_room(&self, walk: &Walk<'_>, at: usize) -> Option<bool> {
-        let client = &self.0.stored[at].client;
+        let member = Some(&self.0.stored[at]).filter(|member| !member.is_paused)?;
+        let client = &member.client;
         let (inbox, tenant) = (&walk.state.inbox, walk.tenant.id);
         let here = inbox.shares().has_room(tenant, client);
         here.or_else(|| {
