@@ -39,9 +39,9 @@ proven (tenant_id, name, value) as (
 chosen as (
     select tenant_id,
         (settings - array(select name from former where if_new = settings ->> name)) || coalesce(choices, '{}') as settings,
-        -- Nodes have a record without one of the two, which means another value to each version.
-        not settings ?& array['over_rate', 'integration_qos0'] as is_stale,
-        not (settings || coalesce(choices, '{}')) ?& array['over_rate', 'integration_qos0'] as has_other_value
+        -- Nodes have a record without one of these, which means another value to each version.
+        not settings ?& array['over_rate', 'event_log', 'integration_qos0'] as is_stale,
+        not (settings || coalesce(choices, '{}')) ?& array['over_rate', 'event_log', 'integration_qos0'] as has_other_value
     from tenants left join (select tenant_id, jsonb_object_agg(name, value) as choices from proven group by tenant_id) of_tenant
         using (tenant_id)
 )
@@ -51,3 +51,7 @@ update tenants t set settings = chosen.settings,
 from chosen where chosen.tenant_id = t.tenant_id;
 
 create index tenants_with_unpushed_defaults on tenants (tenant_id) where defaults_revision <> config_revision;
+
+drop index tenants_with_event_log;
+create index tenants_with_event_log on tenants (organization_id)
+    where organization_id is not null and settings ->> 'event_log' is distinct from 'off';

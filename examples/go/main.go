@@ -56,10 +56,6 @@ func deleteTenant(ctx context.Context, client *tessera.Client, tenant string) er
 }
 
 func run(ctx context.Context, client *tessera.Client, tenant string) error {
-	settings := &tessera.TenantSettingsPatch{EventLog: tessera.Set(tessera.EventLogOn)}
-	if _, err := client.PatchTenant(ctx, tenant, tessera.TenantPatch{Settings: settings}, tessera.WaitApplied()); err != nil {
-		return err
-	}
 	pumpLogin, err := createLogin(ctx, client, tenant, pump, "answers/{username}", "commands/{username}")
 	if err != nil {
 		return err

@@ -26,7 +26,6 @@ async def main(tenant: str) -> None:
     node_urls, mqtt_urls = os.environ["TESSERA_NODE_URLS"].split(","), os.environ["TESSERA_MQTT_URLS"].split(",")
     async with AsyncTessera.from_env() as tessera:
         await tessera.create_tenant(slug=tenant, plan="pro")
-        await tessera.patch_tenant(tenant, settings={"event_log": "on"})
         device = await create_login(tessera, tenant, DEVICE, reads="commands/{username}", writes="answers/{username}")
         backend = await create_login(tessera, tenant, "backend", reads="answers/+", writes="commands/+")
 

@@ -22,7 +22,6 @@ const tenant = process.argv[2] ?? fail("usage: backend TENANT");
 const tessera = Tessera.fromEnv();
 
 await tessera.createTenant({ slug: tenant, plan: "pro" });
-await tessera.patchTenant(tenant, { settings: { event_log: "on" } });
 const deviceLogin = await createLogin(DEVICE, { subscribe: "commands/{username}", publish: "answers/{username}" });
 const backendLogin = await createLogin("backend", { subscribe: "answers/+", publish: "commands/+" });
 

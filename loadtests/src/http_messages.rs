@@ -105,7 +105,6 @@ impl HttpOptions {
             }
             print_json(&self.measure(case, &tenant.user).await?);
         }
-        tenant.switch_on_event_log().await?;
         print_json(&event_delay(devices).await?);
         Ok(())
     }

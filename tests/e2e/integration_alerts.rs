@@ -16,7 +16,6 @@ use crate::presence::{Receiver, run};
 async fn a_webhook_hears_that_an_integration_fails_drops_and_recovers() {
     let sandbox = Sandbox::new();
     let mut dev = sandbox.start().await;
-    run(&sandbox, "tenant set demo event_log=on").await;
     run(&sandbox, "quota set demo queue_messages=2").await;
     let webhook = Receiver::add(&sandbox, "alerts").await;
     let set = |url: &str| format!("integration set http demo backend --filter a --url {url}");

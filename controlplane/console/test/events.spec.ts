@@ -46,6 +46,7 @@ test("live events follow the history without a gap or a duplicate", async ({ pag
   page.on("request", (request) => request.url().includes("/events/stream") && streams.add(request));
   page.on("requestfinished", (request) => streams.delete(request));
   page.on("requestfailed", (request) => streams.delete(request));
+  await platform.patchTenant(customer.tenant, { settings: { event_log: "off" } }, { wait: "applied" });
   await page.goto(customer.path("events"));
   await page.getByRole("button", { name: "Turn on event log" }).click();
   await expect(page.getByText("No events yet")).toBeVisible();

@@ -65,7 +65,7 @@ test("a customer creates a template and a tenant, and finds a device's message w
   await press(page, "Add policy");
   await expect(rowsOf(page, "Policies")).toContainText(["device"]);
   await tab(page, "Settings");
-  await page.getByLabel("Event log").selectOption("On");
+  await page.getByLabel("Event log").selectOption("Off");
   await press(page, "Save settings");
   await expect(page.getByText("Settings saved.")).toBeVisible();
   await expectAccessible(page);

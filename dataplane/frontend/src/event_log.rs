@@ -1,10 +1,11 @@
 //! The event log of tenants, as the front end uses it (protocols/devices.md, The event log).
 //!
 //! The inbox stores the log. `render` turns its entries into what customers get. `readers` runs those who read it, on the
-//! node that leads the tenant's sessions, and `work` decides what they have to do.
+//! node that leads the tenant's sessions, and `work` decides what they have to do. `unheard` saves commits if nobody subscribes.
 
 pub(crate) mod readers;
 pub(crate) mod render;
+pub(crate) mod unheard;
 mod work;
 
 use tessera_events::Event;

@@ -30,6 +30,7 @@ use crate::connected::mailboxes::Mailboxes;
 use crate::connection;
 use crate::counts::{AllCounts, TenantCounts};
 use crate::event_log::readers;
+use crate::event_log::unheard::UnheardEvents;
 use crate::fairness::throttle::Throttle;
 use crate::fairness::turns::TurnScheduler;
 use crate::metrics::{DropReason, Metrics};
@@ -318,6 +319,7 @@ fn assemble(services: Services, environment: Environment) -> FrontendState {
         wheel: Wheel::new(),
         counts: AllCounts::new(Arc::clone(&metrics), services.events.clone(), clock),
         events: services.events,
+        unheard_events: UnheardEvents::default(),
         metrics,
         clock,
         environment,

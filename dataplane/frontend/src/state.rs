@@ -34,6 +34,7 @@ use crate::connected::expiring::Expiring;
 use crate::connected::index::ConnectionIndex;
 use crate::connected::mailboxes::Mailboxes;
 use crate::counts::AllCounts;
+use crate::event_log::unheard::UnheardEvents;
 use crate::fairness::throttle::Throttle;
 use crate::fairness::turns::TurnScheduler;
 use crate::metrics::Metrics;
@@ -84,6 +85,7 @@ pub(crate) struct FrontendState {
     pub(crate) metrics: Arc<Metrics>,
     pub(crate) counts: AllCounts,
     pub(crate) events: Events,
+    pub(crate) unheard_events: UnheardEvents,
     pub(crate) clock: Clock,
     pub(crate) environment: Environment,
     /// The tasks of connections, and what they still have to do after the connection ended.

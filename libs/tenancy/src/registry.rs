@@ -144,8 +144,8 @@ settings! {
         Filter = "filter",
     }
     /// Records when clients connect and disconnect, and when each was last seen.
-    event_log: EventLog, default: Off, values: {
-        /// Events go only to webhooks, from memory. Switching the log off removes it.
+    event_log: EventLog, default: On, values: {
+        /// Events go only to webhooks, from memory, so a crash loses some. Switching the log off removes it.
         Off = "off",
         /// Events of later connections are stored, and also published below `$SYS/events/`.
         On = "on",

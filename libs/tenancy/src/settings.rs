@@ -8,7 +8,7 @@ use serde_json::Value;
 use crate::registry::{SETTINGS, SettingRow, TenantSettings};
 
 /// The settings whose default is another than in the release before. Its nodes have the former one built in.
-const NEW_DEFAULTS: [&str; 2] = ["over_rate", "integration_qos0"];
+const NEW_DEFAULTS: [&str; 3] = ["over_rate", "event_log", "integration_qos0"];
 
 /// The settings that were chosen, by name.
 ///
@@ -142,7 +142,7 @@ mod tests {
     fn nodes_are_told_the_choices_and_the_defaults_that_have_changed() {
         assert_eq!(
             read("{}").for_nodes(),
-            read(r#"{"over_rate":"wait","integration_qos0":"queue"}"#)
+            read(r#"{"over_rate":"wait","event_log":"on","integration_qos0":"queue"}"#)
         );
         assert_eq!(
             read(r#"{"over_rate":"refuse","event_log":"off"}"#).for_nodes(),

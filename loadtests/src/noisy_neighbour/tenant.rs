@@ -70,15 +70,6 @@ impl User {
     }
 }
 
-impl Tenant {
-    pub(crate) async fn switch_on_event_log(&self) -> anyhow::Result<()> {
-        let change = TenantChange::default().with_setting("event_log", "on");
-        let call = self.platform.api().patch_tenant(&self.slug, &change);
-        call.wait(Wait::Applied).await?;
-        Ok(())
-    }
-}
-
 impl Installation {
     pub(crate) fn open(ready_file: &Path) -> anyhow::Result<Self> {
         let broker = TargetOptions::from_ready_file(ready_file)?;

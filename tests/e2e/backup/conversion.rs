@@ -28,7 +28,6 @@ async fn a_tenant_becomes_spread_through_a_kill_and_loses_nothing() {
     };
     let operator = operator(&sandbox, backups.path());
     operator.run("tenant create acme --plan enterprise").await;
-    operator.run("tenant set acme event_log=on").await;
     let login = operator.login("sensor").await;
     let mut online = fill(&login).await;
     let limit = TIMEOUT * session_count().div_ceil(1_000);

@@ -96,7 +96,6 @@ async fn sessions_and_retained_messages_are_only_on_the_nodes_with_their_roles()
         );
     }
 
-    operator.output("tenant set acme event_log=on").await;
     let login = &operator.running[&DEVICES].1;
     let mut keeper = v311::Client::connect(login, "keeper", false).await;
     keeper.subscribe("kept/#", QoS::AtLeastOnce).await;

@@ -83,12 +83,13 @@ async fn the_database_of_the_fourth_release_keeps_its_second_factor_invoice_and_
 }
 
 #[tokio::test]
-async fn a_tenant_of_the_fourth_release_queues_qos_0_and_its_nodes_are_told() {
+async fn a_tenant_of_the_fourth_release_queues_qos_0_and_logs_events_and_its_nodes_are_told() {
     let (rig, _) = start_on_recorded("d0131bd2").await;
     let works = rig.get("/v1/tenants/works").expect(200).await;
     assert_eq!(works.field("/settings/integration_qos0"), "queue");
     let told = announced(&rig, "works").await.settings;
     assert_eq!(json!(told)["integration_qos0"], "queue");
+    assert_eq!(json!(told)["event_log"], "on");
 }
 
 #[tokio::test]
@@ -218,12 +219,13 @@ async fn start_on_recorded(release: &str) -> (Rig, Value) {
     start_on(release, dump.path()).await
 }
 
-/// No recorded tenant has chosen `refuse` or `live`. One that had either follows the default now, and so has new revisions.
+/// No recorded tenant has chosen `refuse`, `live` or `off`. One that had any follows the default now, and so has new revisions.
 fn follow_defaults(tenant: &mut Value) {
     let settings = &mut tenant["settings"];
     let before = settings.clone();
     settings["over_rate"] = "wait".into();
     settings["integration_qos0"] = "queue".into();
+    settings["event_log"] = "on".into();
     if *settings != before {
         let tenant = tenant.as_object_mut().unwrap();
         tenant.retain(|name, _| !["revision", "config_revision"].contains(&name.as_str()));
@@ -276,6 +278,12 @@ async fn start_and_compare(release: &str) -> (Rig, Value) {
         r"properties jsonb,\n  tenant text,\n  tenant_id text\n);",
     );
     let mut answers: Value = serde_json::from_str(&answers).unwrap();
+    let lists = answers.as_object_mut().unwrap().iter_mut();
+    for (_, list) in lists.filter(|(path, _)| path.ends_with("/event-webhooks")) {
+        for webhook in list["data"].as_array_mut().unwrap() {
+            webhook["event_log"] = true.into();
+        }
+    }
     let tenants = answers["/v1/tenants"]["data"].as_array_mut().unwrap();
     tenants.iter_mut().for_each(follow_defaults);
     for tenant in tenants.clone() {

@@ -33,7 +33,7 @@ async fn an_owner_sets_how_its_tenant_behaves_and_nodes_are_told() {
         "wildcard_subscriptions_available": "yes", "shared_subscriptions_available": "yes",
         "subscription_ids_available": "yes", "over_rate": "wait",
         "session_handover": "credentials_and_authorities", "wide_subscriptions": "refuse",
-        "event_log": "off", "max_inflight": "auto", "integration_qos0": "queue",
+        "event_log": "on", "max_inflight": "auto", "integration_qos0": "queue",
     });
     let read = rig.get(PATH).expect(200).await;
     assert_eq!(settings(&read), defaults);
@@ -213,6 +213,6 @@ async fn a_tenant_that_the_former_control_plane_has_announced_is_announced_again
     let told = json!(record(node.change().await.body).settings);
     assert_eq!(
         told,
-        json!({"over_rate": "wait", "integration_qos0": "queue"})
+        json!({"over_rate": "wait", "event_log": "on", "integration_qos0": "queue"})
     );
 }

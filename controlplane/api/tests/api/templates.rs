@@ -150,7 +150,7 @@ async fn one_call_of_a_backends_key_gives_a_working_tenant() {
     let template = saas.put(TEMPLATE, &full()).expect(201).await;
 
     let mut worker = MockWorker::join(&saas.rig, 1).await;
-    let new = json!({"slug": "acme", "plan": "free", "template": "standard", "settings": {"event_log": "on"}});
+    let new = json!({"slug": "acme", "plan": "free", "template": "standard", "settings": {"event_log": "off"}});
     let create = saas
         .call(Method::POST, "/v1/tenants?wait=applied")
         .json(&new);
@@ -164,7 +164,7 @@ async fn one_call_of_a_backends_key_gives_a_working_tenant() {
         json!(["queue_overflow"])
     );
     assert_eq!(created.field("/settings/queue_overflow"), "drop_newest");
-    assert_eq!(created.field("/settings/event_log"), "on");
+    assert_eq!(created.field("/settings/event_log"), "off");
     assert_eq!(created.header("etag"), saas.get(T).await.header("etag"));
     assert_eq!(saas.belongings().await, all_copies());
     assert_eq!(saas.connections_max().await, 5);

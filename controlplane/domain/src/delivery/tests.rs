@@ -221,6 +221,10 @@ fn a_tenant_that_is_not_served_comes_before_all_else() {
     }
 }
 
+fn switch_log_off(trial: &mut Trial) {
+    trial.evidence.tenant.settings.event_log = tessera_tenancy::EventLog::Off;
+}
+
 #[test]
 fn a_message_that_the_tenant_never_accepts_is_named() {
     let to = |topic: &str| healthy().with(|t| t.question.topic = topic.to_owned());
@@ -228,7 +232,9 @@ fn a_message_that_the_tenant_never_accepts_is_named() {
         (to("$SYS/x"), "reserved"),
         (to("$delayed/5/a"), "another broker"),
         (
-            to("$SYS/events/dropped").with(|t| t.evidence.publisher = None),
+            to("$SYS/events/dropped")
+                .with(|t| t.evidence.publisher = None)
+                .with(switch_log_off),
             "`event_log` is off",
         ),
         (to("$queue/a"), "only shared subscriptions"),
@@ -380,7 +386,13 @@ fn a_client_that_is_away_is_told_from_one_whose_node_is_silent() {
         "connection",
         "offline for 10 minutes. Its session expires in 50 minutes.",
     );
-    absent().gives(NotDelivered, "connection", "the setting `event_log` is off");
+    absent().gives(
+        NotDelivered,
+        "connection",
+        "No earlier connection was found",
+    );
+    let unlogged = absent().with(switch_log_off);
+    unlogged.gives(NotDelivered, "connection", "the setting `event_log` is off");
     let seen =
         absent().with(|t| t.evidence.inspections[0].last_connection = Some(last_connection()));
     seen.gives(

@@ -90,7 +90,10 @@ fn jobs_of(state: &FrontendState, tenant: TenantId, now_ms: u64) -> Vec<Job> {
     let log = match state.inbox.event_log().state(tenant) {
         Ok(Some(log)) => log,
         Err(_) if state.inbox.has(tenant) => return look_again(now_ms + NOT_LEADER_PAUSE_MS),
-        Ok(None) | Err(_) => return Vec::new(),
+        Ok(None) | Err(_) => {
+            state.unheard_events.forget(tenant);
+            return Vec::new();
+        }
     };
     let Some(work) = work_of(state, tenant, log) else {
         return look_again(now_ms + UNKNOWN_TENANT_PAUSE_MS);
@@ -118,7 +121,8 @@ fn jobs_of(state: &FrontendState, tenant: TenantId, now_ms: u64) -> Vec<Job> {
 }
 
 /// `None`: the configuration does not have the tenant.
-fn work_of(state: &FrontendState, tenant: TenantId, log: LogState) -> Option<Work> {
+fn work_of(state: &FrontendState, tenant: TenantId, mut log: LogState) -> Option<Work> {
+    let store_due_ms = state.unheard_events.skip(tenant, &mut log);
     let bounds = log_bounds(&*state.limits.peek(tenant.whole())?);
     if tenant.is_partition() {
         // Its log has bounds of its own, and only the log of its tenant reads it.
@@ -127,6 +131,7 @@ fn work_of(state: &FrontendState, tenant: TenantId, log: LogState) -> Option<Wor
             log,
             bounds,
             readers,
+            store_due_ms,
         });
     }
     let readers = state.events.log_readers();
@@ -135,6 +140,7 @@ fn work_of(state: &FrontendState, tenant: TenantId, log: LogState) -> Option<Wor
         log,
         bounds,
         readers,
+        store_due_ms,
     })
 }
 
@@ -193,12 +199,14 @@ async fn turn(state: &Arc<FrontendState>, tenant: TenantId) -> Result<(), LogErr
     if let Some((reader, from, to)) = work.cursor_change() {
         return move_cursor(state, tenant, reader, (from, to)).await;
     }
-    if next == work.log.published {
-        return Ok(());
+    let is_heard = event_topics::publish(state, tenant, events).await;
+    let is_heard = is_heard.map_err(|error| LogError::Unavailable(error.to_string()))?;
+    if is_heard || is_due(work.store_due_ms) {
+        inbox.event_log().note_published(tenant, next).await?;
+    } else if next != work.log.published {
+        state.unheard_events.note(tenant, next, now_ms);
     }
-    let published = event_topics::publish(state, tenant, events).await;
-    published.map_err(|error| LogError::Unavailable(error.to_string()))?;
-    Ok(inbox.event_log().note_published(tenant, next).await?)
+    Ok(())
 }
 
 /// Moves events from the log of a partition to that of its tenant.

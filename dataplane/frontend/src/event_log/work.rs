@@ -17,15 +17,19 @@ pub(super) struct Work {
     /// `None`: the setting is off.
     pub(super) bounds: Option<LogBounds>,
     pub(super) readers: Vec<ObjectId>,
+    /// When to store `log.published`, if that is [only in memory](super::unheard).
+    pub(super) store_due_ms: Option<u64>,
 }
 
 impl Work {
-    /// When the tenant needs a turn: to publish events, to add or remove cursors, to trim the log, or to close it.
+    /// When the tenant needs a turn: to publish events, to add, store or remove cursors, to trim the log, or to close it.
     pub(super) fn turn_due_ms(&self) -> Option<u64> {
         if self.is_read() && (self.log.published < self.log.end || self.cursor_change().is_some()) {
             return Some(0);
         }
-        self.close_due_ms().or_else(|| self.trim_due_ms())
+        let store_due_ms = self.store_due_ms.filter(|_| self.is_read());
+        let upkeep_due_ms = self.close_due_ms().or_else(|| self.trim_due_ms());
+        store_due_ms.into_iter().chain(upkeep_due_ms).min()
     }
 
     /// Whether the log is open, and wanted.
@@ -104,6 +108,7 @@ mod tests {
             },
             bounds: Some(BOUNDS),
             readers: vec![reader(0)],
+            store_due_ms: None,
         }
     }
 

@@ -91,14 +91,14 @@ fn as_level(client: &str) -> String {
     level
 }
 
-/// Publishes events in the order of each client. When this succeeds, all subscribers have them.
+/// Publishes events in the order of each client. When this succeeds, all subscribers have them. `false`: there are none.
 pub(crate) async fn publish(
     state: &Arc<FrontendState>,
     tenant: TenantId,
     events: Vec<LogEvent>,
-) -> Result<(), DeliveryError> {
+) -> Result<bool, DeliveryError> {
     let Some(first) = events.first() else {
-        return Ok(());
+        return Ok(false);
     };
     let limits = state.limits.tenant(tenant);
     let limits =
@@ -114,8 +114,9 @@ pub(crate) async fn publish(
         publisher,
         floor,
         receivers: 0,
+        is_heard: false,
     };
-    let outcome = batch.publish(events).await;
+    let outcome = batch.publish(events).await.map(|()| batch.is_heard);
     state.tenants.release(tenant);
     outcome
 }
@@ -128,6 +129,8 @@ struct Batch<'a> {
     floor: u64,
     /// Receivers that have got an event since other tasks ran.
     receivers: usize,
+    /// Whether any event has had a receiver.
+    is_heard: bool,
 }
 
 impl Batch<'_> {
@@ -175,6 +178,10 @@ impl Batch<'_> {
         };
         let targets = Targets::find(tenant, &topic, origin).await;
         let mut targets = targets.ok_or(Transient::ShuttingDown)?;
+        if targets.is_empty() {
+            return Ok(StoreFutures::new());
+        }
+        self.is_heard = true;
         if holds_up_own_messages(state, tenant, &targets) {
             return Ok(Routed::without_room(tenant).store_futures);
         }

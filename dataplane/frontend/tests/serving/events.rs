@@ -63,7 +63,7 @@ impl Told {
 
 #[tokio::test(start_paused = true)]
 async fn a_connection_is_told_from_its_begin_to_its_end() {
-    let harness = Harness::start().await;
+    let harness = Harness::start().await.unlogged();
     let device = harness.connected(&Hello::persistent(ACME, "c-1")).await;
     let connected = harness.told.next("tessera.client.connected.v1").await;
     assert_eq!(connected.client_id(), Some("c-1"));
@@ -167,7 +167,7 @@ async fn refused_publishes_and_subscriptions_are_told() {
 
 #[tokio::test(start_paused = true)]
 async fn the_end_of_a_stored_session_is_told_with_its_reason() {
-    let harness = Harness::start().await;
+    let harness = Harness::start().await.unlogged();
     let expired = Hello {
         expiry: 1,
         ..Hello::persistent(ACME, "expired")

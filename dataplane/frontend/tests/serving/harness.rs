@@ -27,6 +27,7 @@ use crate::clock::{pace, unix_ms, until_next_check};
 use crate::config_disk::ConfigDisk;
 use crate::events::Told;
 use crate::machine::{Machine, start_frontend};
+use crate::presence::log_off;
 
 /// A tenant's number in a test.
 pub(crate) const ACME: u8 = 1;
@@ -242,6 +243,12 @@ impl Harness {
     pub(crate) fn unhurried(self) -> Self {
         let fast = free_but(LimitCode::PublishesPerSecond, 1_000_000);
         self.change(set_tenant(ACME, fast));
+        self
+    }
+
+    /// Tenant `acme` has no event log, so all its events are [told](Self::told).
+    pub(crate) fn unlogged(self) -> Self {
+        self.change(log_off(ACME, free()));
         self
     }
 

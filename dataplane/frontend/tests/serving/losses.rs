@@ -3,7 +3,7 @@
 use tessera_events::Event;
 use tessera_inbox::StoredPresence;
 use tessera_mqtt::{ClientId, Packet, Qos, ReasonCode};
-use tessera_tenancy::{LimitCode, QueueOverflow, TenantSettings, TenantUsage};
+use tessera_tenancy::{EventLog, LimitCode, QueueOverflow, TenantSettings, TenantUsage};
 use tessera_test_support::push::impatient_settings;
 
 use crate::client::{Hello, message};
@@ -104,6 +104,8 @@ async fn a_stored_queue_warns_and_then_counts_its_drops_against_the_limit_that_i
         let harness = Harness::start().await;
         let settings = TenantSettings {
             queue_overflow,
+            // The warning is told only without it.
+            event_log: EventLog::Off,
             ..impatient_settings()
         };
         harness.change(set_tenant_with(ACME, free_but(limit, value), settings));

@@ -1,6 +1,7 @@
 //! Presence on one node: the order of a takeover, the event log, and the topics below `$SYS/events/`.
 
 mod conversion;
+mod cost;
 pub(crate) mod stalled;
 
 use std::collections::BTreeMap;
@@ -21,10 +22,10 @@ pub(crate) const CONNECTED: &str = "tessera.client.connected.v1";
 pub(crate) const DISCONNECTED: &str = "tessera.client.disconnected.v1";
 const QOS1: Qos = Qos::AtLeastOnce;
 
-/// The change that switches a tenant's event log on.
-pub(crate) fn log_on(tenant: u8, limits: LimitValues) -> (TenantId, ChangeBody) {
+/// The change that switches a tenant's event log off.
+pub(crate) fn log_off(tenant: u8, limits: LimitValues) -> (TenantId, ChangeBody) {
     let settings = TenantSettings {
-        event_log: EventLog::On,
+        event_log: EventLog::Off,
         ..impatient_settings()
     };
     set_tenant_with(tenant, limits, settings)
@@ -55,7 +56,7 @@ fn all_from(from: EventCursor) -> EventQuery {
 
 #[tokio::test(start_paused = true)]
 async fn without_the_log_a_takeover_reports_the_old_end_before_the_new_start() {
-    let harness = Harness::start().await;
+    let harness = Harness::start().await.unlogged();
     let hello = Hello::new(ACME, "c");
     let _old = stalled::connected(&harness.frontend, &hello).await;
     let _new = harness.connected(&hello).await;
@@ -69,7 +70,7 @@ async fn without_the_log_a_takeover_reports_the_old_end_before_the_new_start() {
 async fn a_subscriber_follows_a_client_and_nobody_else_gets_or_forges_its_events() {
     let harness = Harness::start().await;
     for tenant in [ACME, BETA] {
-        harness.change(log_on(tenant, LimitValues::UNSET));
+        harness.change(set_tenant(tenant, LimitValues::UNSET));
     }
     harness.change(set_policy(
         ACME,
@@ -138,7 +139,7 @@ async fn an_ordered_group_gives_all_events_of_a_client_to_one_member() {
     for name in ["first", "second"] {
         members.push(harness.connected(&Hello::persistent(ACME, name)).await);
     }
-    harness.change(log_on(ACME, LimitValues::UNSET));
+    harness.change(set_tenant(ACME, LimitValues::UNSET));
     for member in &mut members {
         member
             .subscribe("$oshare/g/$SYS/events/client/+/+", QOS1)
@@ -184,7 +185,7 @@ async fn an_ordered_group_gives_all_events_of_a_client_to_one_member() {
 
 #[tokio::test(start_paused = true)]
 async fn the_log_follows_its_setting_and_its_limits() {
-    let harness = Harness::start().await;
+    let harness = Harness::start().await.unlogged();
     let (frontend, acme) = (&harness.frontend, tenant_id(ACME));
     assert_eq!(
         frontend.events(acme, EventQuery::default()).await,
@@ -202,7 +203,7 @@ async fn the_log_follows_its_setting_and_its_limits() {
         .fold(LimitValues::UNSET, |all, (code, value)| {
             all.with(code, Some(value))
         });
-    harness.change(log_on(ACME, limits.clone()));
+    harness.change(set_tenant(ACME, limits.clone()));
     watcher.subscribe("$SYS/events/limit/usage", QOS1).await;
     earlier.farewell().await;
     assert_eq!(harness.told.types_of("earlier"), [CONNECTED, DISCONNECTED]);
@@ -250,11 +251,11 @@ async fn the_log_follows_its_setting_and_its_limits() {
     .await;
 
     let logged = harness.connected(&Hello::new(ACME, "logged")).await;
-    harness.change(set_tenant(ACME, limits.clone()));
+    harness.change(log_off(ACME, limits.clone()));
     logged.farewell().await;
     assert_eq!(harness.told.types_of("logged"), [DISCONNECTED]);
     until(|| harness.inbox.event_log().state(acme).unwrap().is_none()).await;
-    harness.change(log_on(ACME, limits));
+    harness.change(set_tenant(ACME, limits));
     assert_eq!(
         frontend
             .events(acme, all_from(EventCursor::START))

@@ -11,8 +11,7 @@ use tessera_tenancy::{Action, Effect};
 use tokio::time::Instant;
 
 use crate::client::{Hello, id, message};
-use crate::harness::{ACME, Harness, credential_id, free, set_policy, tenant_id};
-use crate::presence::log_on;
+use crate::harness::{ACME, Harness, credential_id, free, set_policy, set_tenant, tenant_id};
 
 const QOS1: Qos = Qos::AtLeastOnce;
 
@@ -212,7 +211,7 @@ async fn a_client_identifier_that_is_a_dot_segment_is_refused_and_its_tenant_is_
 
 #[tokio::test(start_paused = true)]
 async fn a_subscription_to_events_is_refused_while_the_event_log_is_off() {
-    let harness = Harness::start().await;
+    let harness = Harness::start().await.unlogged();
     for is_off in [true, false] {
         for hello in Hello::of_every_kind(ACME, "backend") {
             let mut device = harness.connected(&hello).await;
@@ -221,7 +220,7 @@ async fn a_subscription_to_events_is_refused_while_the_event_log_is_off() {
                 assert_eq!(codes[0].is_failure(), is_off, "{filter}");
             }
         }
-        harness.change(log_on(ACME, free()));
+        harness.change(set_tenant(ACME, free()));
     }
 }
 

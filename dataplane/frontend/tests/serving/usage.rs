@@ -101,7 +101,7 @@ async fn observed_totals_refuse_nothing_and_usage_is_what_devices_did() {
 #[tokio::test(start_paused = true)]
 async fn each_level_of_usage_is_told_once_until_usage_has_fallen() {
     let harness = Harness::start().await;
-    harness.change(set_tenant(
+    harness.change(crate::presence::log_off(
         ACME,
         LimitValues::UNSET.with(LimitCode::RetainedMessages, Some(20)),
     ));

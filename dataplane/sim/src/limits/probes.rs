@@ -128,7 +128,7 @@ pub(super) fn of_setting(name: &str, version: ProtocolVersion) -> Option<Probe> 
         "over_rate" => (Feature::OverRateWaits, "refuse", [Less; 2]),
         "session_handover" => (Feature::Handover, "same_login", [Code(0x85); 2]),
         "wide_subscriptions" => (Feature::WideIsRefused, "filter", [Less; 2]),
-        "event_log" => (Feature::NoEventTopics, "on", [Less; 2]),
+        "event_log" => (Feature::EventTopics, "off", [Less; 2]),
         "max_inflight" => (Feature::ManyInFlight, "1", SLOW),
         _ => return None,
     };

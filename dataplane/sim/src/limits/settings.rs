@@ -26,7 +26,7 @@ pub(super) enum Feature {
     ManyInFlight,
     Handover,
     WideIsRefused,
-    NoEventTopics,
+    EventTopics,
 }
 
 impl Feature {
@@ -44,7 +44,7 @@ impl Feature {
             | Self::ManyInFlight
             | Self::Handover
             | Self::WideIsRefused
-            | Self::NoEventTopics
+            | Self::EventTopics
             | Self::MembersTakeTurns => None,
         }
     }
@@ -108,11 +108,13 @@ impl Feature {
                 tenant.set_policy(all_but_reading("t/secret")?)?;
                 subscribe_widely(&mut device).await
             }
-            Self::NoEventTopics => {
+            Self::EventTopics => {
                 let client = format!("e{name}");
                 let topic = format!("$SYS/events/client/connected/{client}");
                 match device.subscribe(&topic, Qos::AtMostOnce).await {
-                    Err(Failure::Stopped(Stop::Refused(_))) => return Ok(()),
+                    Err(Failure::Stopped(Stop::Refused(_))) => {
+                        return Err(Failure::Stopped(Stop::Less));
+                    }
                     granted => granted?,
                 }
                 let _watched = tenant.connect(node, &client).await?;
@@ -120,8 +122,7 @@ impl Feature {
                 holds(
                     arrived > 0,
                     "the subscription is granted, and gets no event",
-                )?;
-                Err(Failure::Stopped(Stop::Less))
+                )
             }
             Self::OverRateWaits => {
                 prepared(device.subscribe(name, Qos::AtMostOnce).await)?;

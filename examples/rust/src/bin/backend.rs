@@ -8,7 +8,7 @@ use tessera_sdk::mqtt::{self, ConnectOptions, Qos};
 use tessera_sdk::rest::generated::StreamEvents;
 use tessera_sdk::rest::{Api, Client, Error, EventStream, NodeClient, Wait};
 use tessera_sdk::types::DeviceAction::{Publish, Subscribe};
-use tessera_sdk::types::{ErrorCode, Event, NewCredential, NewRequest, NewTenant, TenantChange};
+use tessera_sdk::types::{ErrorCode, Event, NewCredential, NewRequest, NewTenant};
 use tokio::time::sleep;
 
 type Result<T> = std::result::Result<T, Box<dyn std::error::Error + Send + Sync>>;
@@ -56,11 +56,6 @@ async fn main() -> Result<()> {
 /// Returns the logins of the device and of this backend.
 async fn provision(api: Api<'_>, tenant: &str) -> Result<(Login, Login)> {
     api.create_tenant(&NewTenant::new(tenant, "pro")).await?;
-    api.patch_tenant(
-        tenant,
-        &TenantChange::default().with_setting("event_log", "on"),
-    )
-    .await?;
     let device = NewCredential::new(DEVICE)
         .allow(Subscribe, "commands/{username}")
         .allow(Publish, "answers/{username}");

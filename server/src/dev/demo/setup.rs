@@ -10,7 +10,6 @@ use tessera_api_types::context::Login;
 use tessera_api_types::{
     CreatedCredential, DeviceAction, ErrorCode, NewCredential, NewOverride, NewPlanVersion,
     OverridesPatch, PlanMove, PolicyEffect, PolicyPut, PolicyRule, Price, Prices, Secret,
-    TenantChange,
 };
 use tessera_sdk::rest::{Client, Error};
 use tessera_tenancy::secret::RANDOM_LEN;
@@ -78,9 +77,6 @@ impl<'a> Setup<'a> {
             }
             if name == DEVICE_POLICY {
                 outcome = [
-                    self.keep_events()
-                        .await
-                        .context("switching the event log on"),
                     self.observe_connections().await.context("setting a limit"),
                     self.set_prices().await.context("setting prices"),
                 ]
@@ -138,15 +134,6 @@ impl<'a> Setup<'a> {
             other => other,
         };
         Ok(Some(made?.value))
-    }
-
-    async fn keep_events(&self) -> Result<(), Error> {
-        let change = TenantChange::default().with_setting("event_log", "on");
-        self.platform
-            .api()
-            .patch_tenant(self.tenant, &change)
-            .await
-            .map(drop)
     }
 
     async fn observe_connections(&self) -> Result<(), Error> {

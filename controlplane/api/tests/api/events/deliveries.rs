@@ -19,7 +19,7 @@ async fn rig_with_webhook() -> Rig {
     let rig = Rig::start().await;
     rig.tenant("acme").await;
     let created = rig.put(WEBHOOK, &json!({"url": "https://example.com/events"}));
-    assert_eq!(created.expect(201).await.json()["event_log"], false);
+    assert_eq!(created.expect(201).await.json()["event_log"], true);
     rig
 }
 
@@ -36,12 +36,14 @@ fn failed(at_ms: u64) -> WebhookAttempt {
 #[tokio::test]
 async fn the_status_has_the_furthest_cursor_and_the_last_attempts_of_all_nodes() {
     let rig = rig_with_webhook().await;
-    let switch_on = rig.patch(
-        "/v1/tenants/acme",
-        &json!({"settings": {"event_log": "on"}}),
-    );
-    switch_on.expect(200).await;
-    assert_eq!(rig.get(WEBHOOK).expect(200).await.json()["event_log"], true);
+    for (choice, is_on) in [(json!("off"), false), (json!(null), true)] {
+        let body = json!({"settings": {"event_log": choice}});
+        rig.patch("/v1/tenants/acme", &body).expect(200).await;
+        assert_eq!(
+            rig.get(WEBHOOK).expect(200).await.json()["event_log"],
+            is_on
+        );
+    }
     let node = async |number: u64| {
         let status = WebhookStatus {
             progress: Some(WebhookProgress {

@@ -42,10 +42,6 @@ impl Logs {
             .await
             .id;
         self.change(&id, |log| (log.gone, log.end) = (gone, gone + 1));
-        let body = json!({"settings": {"event_log": "on"}});
-        rig.patch(&format!("/v1/tenants/{id}"), &body)
-            .expect(200)
-            .await;
         id
     }
 

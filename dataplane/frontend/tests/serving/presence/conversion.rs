@@ -15,9 +15,8 @@ use tessera_tenancy::{
 use tokio::sync::mpsc::{Sender, channel};
 use tokio::time::timeout;
 
-use super::log_on;
 use crate::clock::{TIMEOUT, until};
-use crate::harness::ACME;
+use crate::harness::{ACME, set_tenant};
 use crate::machine::{Machine, start_frontend};
 
 /// Tells the size of each batch that it gets.
@@ -49,7 +48,7 @@ async fn a_webhook_pauses_during_a_conversion_and_then_gets_all_events() {
     let (sender, mut batches) = channel(3);
     let events = Events::with_log_readers(Vec::new(), Arc::new(Webhook(sender)));
     let (frontend, mut push) = start_frontend(stores.clone(), Arc::new(MemoryDisk::new()), events);
-    let (tenant, ChangeBody::Tenant(mut record)) = log_on(ACME, LimitValues::UNSET) else {
+    let (tenant, ChangeBody::Tenant(mut record)) = set_tenant(ACME, LimitValues::UNSET) else {
         unreachable!("a tenant was asked for")
     };
     (record.status, record.is_converting) = (TenantStatus::Suspended, true);
@@ -69,7 +68,7 @@ async fn a_webhook_pauses_during_a_conversion_and_then_gets_all_events() {
         until(|| log().is_some_and(|log| log.published >= log.end)).await;
     }
     assert!(batches.is_empty());
-    push.change(log_on(ACME, LimitValues::UNSET));
+    push.change(set_tenant(ACME, LimitValues::UNSET));
     assert_eq!(timeout(TIMEOUT, batches.recv()).await.unwrap(), Some(3));
     frontend.shutdown().await;
     engine.shutdown().await;
