@@ -99,7 +99,7 @@ impl LimitValues {
 
     /// The same where there is always a bound: unlimited is the largest value.
     pub fn at_most(&self, code: LimitCode) -> u64 {
-        self.get(code).unwrap_or(code.row().value_max)
+        self.get(code).unwrap_or_else(|| code.row().value_max)
     }
 
     /// The value that is only observed: what exceeds it is counted, and passes.

@@ -84,6 +84,7 @@ async fn what_a_newer_version_set_is_kept_and_told_and_does_no_harm() {
     let told = serde_json::to_value(record(entries[0].body.clone())).unwrap();
     let mut with_new_defaults = kept;
     with_new_defaults["over_rate"] = "wait".into();
+    with_new_defaults["event_log"] = "on".into();
     with_new_defaults["integration_qos0"] = "queue".into();
     assert_eq!(told["settings"], with_new_defaults);
     let limits = json!({
@@ -115,7 +116,7 @@ const BEFORE: &str = r"
     set tessera.platform = 'on';
     insert into plans (slug) values ('free'), ('dev'), ('own');
     insert into plan_limits (plan, name, value) values
-        ('free', 'connections', 100), ('free', 'publishes_per_second', 70),
+        ('free', 'connections', 100), ('free', 'publishes_per_second', 700),
         ('own', 'connections', null), ('own', 'publishes_per_second', 9);
     insert into tenants (tenant_id, slug, plan, shared_subscription_strategy, queue_overflow) values
         (decode(repeat('0a', 16), 'hex'), 'acme', 'free', 'sticky', 'drop_oldest'),
@@ -134,7 +135,7 @@ async fn a_database_of_before_comes_over_with_all_its_quotas_and_settings() {
         (
             "acme",
             json!(5),
-            json!(70),
+            json!(700),
             "override",
             ["sticky", "drop_oldest"],
         ),

@@ -241,7 +241,8 @@ fn raise_limits(plan: &Value, limits: &mut Value) {
         if limit["source"] == "override" || code == LimitCode::Connections {
             continue;
         }
-        let today = built_in.map_or(code.row().if_unset, |plan| (plan.pick)(code.row()));
+        let row = code.row();
+        let today = built_in.map_or(row.if_unset, |plan| (plan.pick)(row));
         let value = match limit["capped"] == true {
             true => &mut limit["uncapped_limit"],
             false => &mut limit["limit"],

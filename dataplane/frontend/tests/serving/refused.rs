@@ -39,7 +39,7 @@ async fn what_comes_behind_a_refused_message_arrives() {
     let (deep, large) = ("/".repeat(200), "x".repeat(1_100_000));
     let messages = [
         ("no/t", "x"),
-        ("a/".repeat(36).leak(), "x"),
+        ("a/".repeat(128).leak(), "x"),
         (&deep, "x"),
         ("$SYS/broker/connection/x/state", "1"),
         ("$share/g/t", "x"),
@@ -87,7 +87,9 @@ async fn what_comes_behind_a_refused_message_arrives() {
 async fn a_version_5_client_that_disregards_the_largest_size_is_told_and_what_it_sent_before_counts()
  {
     // TCP would lose the last packets if the server closed its socket with unread bytes.
-    let harness = Harness::start_paced().await.unhurried();
+    let harness = Harness::start_paced().await;
+    let limits = free().with(tessera_tenancy::LimitCode::PacketBytesMax, Some(1 << 20));
+    harness.change(set_tenant(ACME, limits));
     let mut device = harness.connected(&Hello::new(ACME, "publisher")).await;
     device.publish("t", "x", QOS1, 1).await;
     let large = "x".repeat(1_100_000);

@@ -3,7 +3,6 @@
 use std::collections::HashMap;
 use std::sync::{Arc, Mutex};
 
-use serde_json::json;
 use tessera_tenancy::event_request::EventResponse;
 
 use super::{Log, LogNode, cursor, event_node};

@@ -90,10 +90,12 @@ impl Count<'_> {
             after = page.last().map(|last| last.client.clone());
             page.retain(|session| session.queued_messages > 0);
             for (session, user) in self.users_among(page).await? {
-                match self.reader_of(&session, user).await {
-                    Some(reader) if !self.queue(session.client, reader).await? => return Ok(false),
-                    Some(_) => {}
-                    None => self.has_skipped = true,
+                let Some(reader) = self.reader_of(&session, user).await else {
+                    self.has_skipped = true;
+                    continue;
+                };
+                if !self.queue(session.client, reader).await? {
+                    return Ok(false);
                 }
             }
             if is_last {

@@ -1,11 +1,13 @@
 //! Which messages a filter matches, and at which QoS they come.
 
+use tessera_tenancy::LimitCode;
+
 use super::{
     AT_LEAST_ONCE, AT_MOST_ONCE, Client, EXACTLY_ONCE, clean, field, framed, kept, payload_of,
     topic_of,
 };
 use crate::client::message;
-use crate::harness::Harness;
+use crate::harness::{ACME, Harness, free_but, set_tenant};
 
 #[tokio::test(start_paused = true)]
 async fn v3_mqtt_3_3_5_1_overlapping_subscriptions_deliver_at_the_highest_matching_qos() {
@@ -113,6 +115,7 @@ async fn v3_mqtt_3_3_2_3_and_4_7_1_2_and_3_and_4_7_2_1_and_4_7_3_4_each_filter_b
 #[tokio::test(start_paused = true)]
 async fn v3_mqtt_3_8_4_1_and_2_and_4_and_5_and_3_9_3_1_and_2_a_refused_filter_gets_0x80_alone() {
     let harness = Harness::start().await;
+    harness.change(set_tenant(ACME, free_but(LimitCode::TopicLevelsMax, 32)));
     let mut publisher = Client::online(&harness, clean("pub"), false).await;
     for connect in [clean("c"), kept("k")] {
         let mut client = Client::online(&harness, connect, false).await;

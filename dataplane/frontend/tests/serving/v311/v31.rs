@@ -1,10 +1,11 @@
 //! Rules that only MQTT 3.1 has.
 
 use tessera_mqtt::{Connect, ProtocolVersion};
+use tessera_tenancy::LimitCode;
 
 use super::{AT_LEAST_ONCE, Client, EXACTLY_ONCE, clean, field, framed, kept, with_will};
 use crate::client::message;
-use crate::harness::Harness;
+use crate::harness::{ACME, Harness, free_but, set_tenant};
 
 fn of_3_1(connect: Connect) -> Connect {
     Connect {
@@ -31,6 +32,7 @@ async fn v31_a_session_is_kept_though_connack_cannot_say_so() {
 #[tokio::test(start_paused = true)]
 async fn v31_a_refused_subscription_gets_0x80_and_ends_no_connection() {
     let harness = Harness::start().await;
+    harness.change(set_tenant(ACME, free_but(LimitCode::TopicLevelsMax, 32)));
     let mut watcher = Client::online(&harness, clean("watcher"), false).await;
     watcher.subscribe("will", AT_LEAST_ONCE).await;
     let connect = with_will(clean("c"), message("will", "gone", AT_LEAST_ONCE));
