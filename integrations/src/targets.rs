@@ -125,10 +125,11 @@ impl Target {
         }
     }
 
-    /// Opens its connection, if it keeps one and has none. A write would do that too.
-    pub(crate) async fn connect(&mut self) -> Result<(), Failure> {
+    /// Opens its connection, if it keeps one and has none. A write would do that too. `is_further`: its pool has other ones.
+    pub(crate) async fn connect(&mut self, is_further: bool) -> Result<(), Failure> {
         let connecting = match self {
             Self::Kafka(target) => target.ensure_connected().boxed(),
+            Self::Postgresql(target) if is_further => target.ensure_further_connection().boxed(),
             Self::Postgresql(target) => target.ensure_connected().boxed(),
             Self::Http(_) | Self::Mqtt(_) | Self::Unknown => return Ok(()),
         };

@@ -73,9 +73,11 @@ impl Writer {
             };
             let idle = self.idle.pop().map(|(target, _)| target);
             let target = idle.unwrap_or_else(|| Target::new(&self.assignment, &self.targets));
+            let is_further = self.idle.len() + self.running.len() > 0;
             self.running.spawn(async move {
                 // A target's response may make a client library panic.
-                let attempt = AssertUnwindSafe(attempt(target, &write.parts)).catch_unwind();
+                let attempt =
+                    AssertUnwindSafe(attempt(target, is_further, &write.parts)).catch_unwind();
                 let attempt = attempt.await.unwrap_or(Attempt::Crashed);
                 (write, attempt)
             });
@@ -122,8 +124,8 @@ impl Writer {
 }
 
 /// It connects first, because that failure concerns all consumers, and any later one may concern only some.
-async fn attempt(mut target: Target, parts: &[Part]) -> Attempt {
-    if let Err(failure) = target.connect().await {
+async fn attempt(mut target: Target, is_further: bool, parts: &[Part]) -> Attempt {
+    if let Err(failure) = target.connect(is_further).await {
         return Attempt::NotConnected(failure);
     }
     let first = &parts[0];

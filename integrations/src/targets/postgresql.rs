@@ -10,11 +10,12 @@ mod tenant_columns;
 mod tests;
 
 use std::sync::Arc;
-use std::time::UNIX_EPOCH;
+use std::time::{Duration, Instant, UNIX_EPOCH};
 
 use tessera_api_types as api;
 use tessera_api_types::worker::Assignment;
 use tessera_sdk::mqtt::{Message, TopicName};
+use tokio::time::timeout;
 use tokio_postgres::Error;
 use tokio_postgres::error::SqlState;
 
@@ -30,6 +31,9 @@ use crate::quote::quote;
 use crate::record::{Origin, Record};
 
 pub(super) const BATCH_MESSAGES_MAX: usize = 512;
+/// How long the messages of a pool wait for a further connection that has logged in, before they take another one.
+const FIRST_ANSWER_TIME_MIN: Duration = Duration::from_millis(500);
+const NO_FURTHER_CONNECTION: &str = "the server accepts a further connection but does not answer on it; check the size of its connection pool";
 
 pub(crate) struct PostgresqlTarget {
     settings: api::PostgresqlTarget,
@@ -70,6 +74,24 @@ impl PostgresqlTarget {
 
     pub(super) async fn ensure_connected(&mut self) -> Result<(), Failure> {
         self.connection = Some(self.take_connection().await?);
+        Ok(())
+    }
+
+    /// The same beside other connections, which can do the work instead. A pooler in session mode accepts a login although it has
+    /// no server for it, and lets the first statement wait. So a new connection counts only if it answers one in time.
+    pub(super) async fn ensure_further_connection(&mut self) -> Result<(), Failure> {
+        if self.connection.as_ref().is_some_and(Connection::is_usable) {
+            return Ok(());
+        }
+        let began = Instant::now();
+        let connection = self.connect().await?;
+        // The login shows how far away and how busy the server is.
+        let limit = FIRST_ANSWER_TIME_MIN + began.elapsed();
+        match timeout(limit, connection.client.batch_execute("select 1")).await {
+            Ok(Ok(())) => self.connection = Some(connection),
+            Ok(Err(error)) => return Err(connection.explain(&error, &self.settings)),
+            Err(_elapsed) => return Err(Failure::unreached(NO_FURTHER_CONNECTION)),
+        }
         Ok(())
     }
 

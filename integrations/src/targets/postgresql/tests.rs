@@ -172,3 +172,19 @@ async fn a_forbidden_address_is_not_reached_directly_or_by_a_changed_name() {
     assert_unavailable(target.test().await, "was not found");
     forbidden.assert_untouched();
 }
+
+#[tokio::test]
+async fn only_a_further_connection_must_answer_soon_after_its_login() {
+    let queueing = MockServer::start(|mut stream| async move {
+        read_body(&mut stream).await?;
+        stream.write_all(&welcome()).await?;
+        stream.read_to_end(&mut Vec::new()).await.map(drop)
+    })
+    .await;
+    let mut further = target("127.0.0.1", queueing.port, false);
+    assert_unavailable(further.ensure_further_connection().await, "connection pool");
+    let mut only = target("127.0.0.1", queueing.port, false);
+    assert_eq!(only.ensure_connected().await, Ok(()));
+    // One that has worked is not asked again.
+    assert_eq!(only.ensure_further_connection().await, Ok(()));
+}
