@@ -118,6 +118,10 @@ impl Status {
         self.change(|progress| progress.status.retained_copied += messages);
     }
 
+    pub(crate) fn count_taken_back(&self, dead_letters: u64) {
+        self.change(|progress| progress.status.taken_back += dead_letters);
+    }
+
     pub(crate) fn note_resent(&self, order: u64) {
         self.change(|progress| progress.status.resent = order);
     }
@@ -147,7 +151,8 @@ impl Status {
             }
             Outcome::Dropped => progress.status.dropped += messages,
             Outcome::Looped => progress.status.looped += messages,
-            Outcome::DeadLetter | Outcome::Repeated => {}
+            Outcome::DeadLetter => progress.status.set_aside += messages,
+            Outcome::Repeated => {}
         });
     }
 

@@ -150,7 +150,7 @@ pub struct IntegrationStatus {
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schema(nullable = false)]
     pub dead_letters: Option<u64>,
-    /// How many messages it has delivered. The last seconds before the crash of a worker may be missing from this count.
+    /// How many messages its target has acknowledged. A bridge may lack the last seconds before the crash of its worker.
     pub delivered: u64,
     /// How many messages a bridge has not passed on, because they had come from its destination. Absent for other targets.
     #[serde(default, skip_serializing_if = "Option::is_none")]

@@ -242,6 +242,12 @@ pub struct ConsumerStatus {
     /// How many retained messages an inbound bridge has copied in this run.
     #[serde(default)]
     pub retained_copied: u64,
+    /// How many dead letters it has made in this run.
+    #[serde(default)]
+    pub set_aside: u64,
+    /// How many dead letters it has taken from their queue in this run, to send them again.
+    #[serde(default)]
+    pub taken_back: u64,
     /// Since its last status. A consumer that becomes idle reports 0 once.
     pub messages_per_second: f64,
     /// In Unix milliseconds.
@@ -277,6 +283,8 @@ impl ConsumerStatus {
             dropped: 0,
             looped: 0,
             retained_copied: 0,
+            set_aside: 0,
+            taken_back: 0,
             messages_per_second: 0.0,
             last_delivered_ms: None,
             last_dead_letter_ms: None,

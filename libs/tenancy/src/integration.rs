@@ -249,4 +249,10 @@ pub struct Backlog {
     pub dropped: u64,
     /// Messages in the queue of dead letters.
     pub dead_letters: u64,
+    /// Messages that consumers have acknowledged, as far as they were counted. Below level 7, none is.
+    #[serde(default)]
+    pub acknowledged: u64,
+    /// Messages that the queue of dead letters has ever taken.
+    #[serde(default)]
+    pub set_aside: u64,
 }

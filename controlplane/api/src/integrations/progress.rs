@@ -4,6 +4,7 @@ use std::collections::BTreeSet;
 
 use serde::{Deserialize, Serialize};
 use tessera_api_types::worker::{ConsumerError, ConsumerState, ConsumerStatus, ResendOrder};
+use tessera_tenancy::integration::Backlog;
 
 use super::quotes::TestOutcome;
 
@@ -19,6 +20,8 @@ pub(crate) struct Progress {
     pub(crate) dropped: u64,
     pub(crate) looped: u64,
     pub(crate) retained_copied: u64,
+    set_aside: u64,
+    taken_back: u64,
     pub(crate) last_delivered_ms: Option<u64>,
     /// `tessera_tenant_reports` reads it.
     last_dead_letter_ms: Option<u64>,
@@ -94,7 +97,7 @@ impl Progress {
             .runs
             .iter_mut()
             .find(|run| (run.worker, run.status.consumer, run.status.run) == key);
-        let former = known.as_ref().map_or([0; 4], |run| counts_of(&run.status));
+        let former = known.as_ref().map_or([0; 6], |run| counts_of(&run.status));
         let counts = || counts_of(status).into_iter().zip(former);
         let is_late = counts().any(|(new, former)| new < former);
         if is_late {
@@ -105,6 +108,8 @@ impl Progress {
             &mut self.dropped,
             &mut self.looped,
             &mut self.retained_copied,
+            &mut self.set_aside,
+            &mut self.taken_back,
         ];
         for (total, (new, former)) in totals.into_iter().zip(counts()) {
             *total = total.saturating_add(new - former);
@@ -123,6 +128,21 @@ impl Progress {
             count += usize::from(run.status.consumer == consumer);
             run.status.consumer != consumer || count <= RUNS_MAX
         });
+    }
+
+    /// How many messages the target has acknowledged.
+    ///
+    /// Nodes count each message that leaves the backlog, so they have what a killed worker has not reported. Workers also count
+    /// what was never in a backlog, or left it before nodes counted. Each count can lack messages, so the higher one holds.
+    pub(crate) fn delivered_with(&self, backlog: &Backlog) -> u64 {
+        // Nodes cannot tell these from delivered messages, and they may be half of all.
+        if self.looped > 0 {
+            return self.delivered;
+        }
+        let taken = backlog.acknowledged.saturating_add(self.taken_back);
+        let set_aside = backlog.set_aside.max(self.set_aside);
+        let undelivered = set_aside.saturating_add(self.dropped);
+        self.delivered.max(taken.saturating_sub(undelivered))
     }
 
     /// What a worker has last said of a consumer.
@@ -181,12 +201,14 @@ impl Progress {
 }
 
 /// The totals of a run, which only grow.
-const fn counts_of(status: &ConsumerStatus) -> [u64; 4] {
+const fn counts_of(status: &ConsumerStatus) -> [u64; 6] {
     [
         status.delivered,
         status.dropped,
         status.looped,
         status.retained_copied,
+        status.set_aside,
+        status.taken_back,
     ]
 }
 

@@ -250,6 +250,11 @@ pub(crate) fn to_backup(key: &[u8], value: &[u8]) -> Result<Option<OwnedRow>, Ro
             Some(received) if received.0.is_empty() => return Ok(None),
             received => received.map(|received| (row, received.encode())),
         },
+        // A cluster of a lower level could not read the count. It begins again with what the queue has settled.
+        Row::Integration(_) => IntegrationRow::decode(value).map(|mut integration| {
+            integration.acknowledged = None;
+            (row, integration.encode())
+        }),
         Row::Session { .. }
         | Row::Subscription { .. }
         | Row::Mark { .. }
@@ -258,7 +263,6 @@ pub(crate) fn to_backup(key: &[u8], value: &[u8]) -> Result<Option<OwnedRow>, Ro
         | Row::Publisher { .. }
         | Row::Ended { .. }
         | Row::Review(_)
-        | Row::Integration(_)
         | Row::Managed { .. }
         | Row::Will { .. }
         | Row::WillDue { .. }
@@ -271,7 +275,8 @@ pub(crate) fn to_backup(key: &[u8], value: &[u8]) -> Result<Option<OwnedRow>, Ro
 /// What a row becomes in the export for a conversion. Events stay too, and the records of who has got them and the wills.
 pub(crate) fn to_conversion(key: &[u8], value: &[u8]) -> Result<Option<OwnedRow>, RowError> {
     let row = Row::parse(key).map(|(_, row)| row);
-    let is_kept = is_log_key(key) || matches!(row, Some(Row::Publisher { .. }));
+    let is_kept =
+        is_log_key(key) || matches!(row, Some(Row::Publisher { .. } | Row::Integration(_)));
     match is_kept {
         true => Ok(Some((key.to_vec(), value.to_vec()))),
         false => to_backup(key, value),

@@ -136,6 +136,7 @@ impl Division {
                     output.put(partition, row, &integration.encode());
                     // The counts of the partitions are added up.
                     integration.dropped = 0;
+                    integration.acknowledged = None;
                 }
             }
             Row::Managed { name, .. } => {

@@ -5,6 +5,7 @@
 //!
 //! An overflow may drop messages that a consumer has in flight and still delivers. So what leaves a consumer's queue
 //! unacknowledged counts as dropped only until its owner **settles** these numbers, and says how many of them it has not sent.
+//! The others count as acknowledged, in the same command.
 
 use std::ops::ControlFlow;
 
@@ -29,6 +30,9 @@ pub(crate) struct IntegrationRow {
     pub(crate) principal: Option<PrincipalId>,
     /// Messages that are dropped for certain.
     pub(crate) dropped: u64,
+    /// Messages that consumers have acknowledged. `None` until a [counted](crate::settlement::Settlement::is_counted) settlement
+    /// comes, so that the row keeps the form of lower cluster levels.
+    pub(crate) acknowledged: Option<u64>,
 }
 
 /// How far the queue of a consumer is settled. Other managed queues keep the default.
@@ -60,6 +64,9 @@ impl IntegrationRow {
         if let Some(principal) = self.principal {
             row.raw(principal.as_bytes());
         }
+        if let Some(acknowledged) = self.acknowledged {
+            row.varint(acknowledged);
+        }
         row.finish()
     }
 
@@ -70,6 +77,10 @@ impl IntegrationRow {
             principal: match row.flag()? {
                 true => Some(PrincipalId::from_bytes(row.id()?)),
                 false => None,
+            },
+            acknowledged: match row.rest() {
+                [] => None,
+                _ => Some(row.varint()?),
             },
         };
         row.end(decoded)
@@ -121,6 +132,7 @@ impl StoredIntegration {
         };
         let row = IntegrationRow::decode(&value).ok_or(RowError::undecodable("integration"))?;
         stored.backlog.dropped = row.dropped;
+        stored.backlog.acknowledged = row.acknowledged.unwrap_or_default();
         stored.principals.extend(row.principal);
         let span = managed_of(tenant, integration);
         let read = |key: &[u8], value: &[u8]| {
@@ -146,6 +158,8 @@ impl StoredIntegration {
         sum.oldest_ms = sum.oldest_ms.into_iter().chain(more.oldest_ms).min();
         sum.dropped = sum.dropped.saturating_add(more.dropped);
         sum.dead_letters = sum.dead_letters.saturating_add(more.dead_letters);
+        sum.acknowledged = sum.acknowledged.saturating_add(more.acknowledged);
+        sum.set_aside = sum.set_aside.saturating_add(more.set_aside);
     }
 }
 
@@ -161,6 +175,7 @@ fn backlog_of(
     if !is_consumer(name) && !is_shared_queue_name(name) {
         return Ok(Backlog {
             dead_letters: queue.queue_messages(),
+            set_aside: queue.next,
             ..Backlog::default()
         });
     }
@@ -171,7 +186,7 @@ fn backlog_of(
         bytes: queue.queue_bytes,
         oldest_ms: oldest.map(|(_, batch)| batch.stored_at_ms),
         dropped: managed.unsettled(name, &queue),
-        dead_letters: 0,
+        ..Backlog::default()
     })
 }
 

@@ -12,6 +12,8 @@ pub(crate) struct Settlement {
     pub(crate) below: u64,
     /// How many of `from..below` the owner has not sent.
     pub(crate) unsent: u64,
+    /// Whether the others are counted. That needs [`ClusterLevel::KEEPS_ACKNOWLEDGED`](tessera_tenancy::ClusterLevel).
+    pub(crate) is_counted: bool,
 }
 
 /// What one owner has left out.
@@ -29,6 +31,7 @@ impl UnsentMessages {
                 from,
                 below: from,
                 unsent: 0,
+                is_counted: false,
             },
             ranges: VecDeque::new(),
         }

@@ -80,6 +80,7 @@ async fn node_that_drops(rig: &Rig, dropped: Arc<AtomicU64>) -> AnsweringNode {
             oldest_ms: None,
             dropped: dropped.load(Ordering::SeqCst),
             dead_letters: 1,
+            ..Backlog::default()
         };
         let backlogs = vec![backlog; integrations.len()];
         NodeResponse::Backlogs { backlogs }

@@ -5,13 +5,15 @@ use std::collections::BTreeSet;
 use reqwest::Method;
 use serde_json::json;
 use tessera_api_types::worker::{
-    ConsumerError, ConsumerState, IntegrationKey, POLL_PATH, PollRequest,
+    ConsumerError, ConsumerState, ConsumerStatus, IntegrationKey, POLL_PATH, PollRequest,
 };
-use tessera_tenancy::ObjectId;
+use tessera_tenancy::integration::Backlog;
+use tessera_tenancy::{NodeResponse, ObjectId};
 
 use super::alerts::error_at;
 use super::mock_worker::MockWorker;
 use super::{ALL, MAIN, T, act, body, http_with, pushed_credentials, start, status};
+use crate::clients::AnsweringNode;
 use crate::rig::INTEGRATION_KEY;
 
 fn consumers(worker: &MockWorker) -> BTreeSet<(ObjectId, u8)> {
@@ -372,4 +374,35 @@ async fn a_failed_test_shows_in_the_status_until_a_test_or_a_delivery_succeeds()
         .report(&rig, |status| status.last_delivered_ms = Some(year_2100_ms))
         .await;
     assert_eq!(status(&rig).await["state"], "active");
+}
+
+#[tokio::test]
+async fn nodes_know_what_a_killed_worker_has_delivered_and_not_reported() {
+    let rig = start().await;
+    rig.put(MAIN, &body("http", json!({}))).expect(201).await;
+    let backlog = Backlog {
+        acknowledged: 100,
+        set_aside: 7,
+        ..Backlog::default()
+    };
+    let _node = AnsweringNode::start(&rig, 1, move |_| NodeResponse::Backlog(backlog)).await;
+    let mut worker = MockWorker::join(&rig, 1).await;
+    for (reported, delivered) in [
+        // The reports lack delivered messages and dead letters.
+        ([60, 2, 0, 0], 93),
+        // Five dead letters were sent again, and delivered.
+        ([60, 7, 5, 0], 98),
+        // Their full queue has dropped three further ones.
+        ([60, 10, 5, 0], 95),
+        // The worker has dropped a message.
+        ([60, 10, 5, 1], 94),
+        // Messages of QoS 0 have passed no backlog.
+        ([200, 10, 5, 1], 200),
+    ] {
+        let report = |one: &mut ConsumerStatus| {
+            [one.delivered, one.set_aside, one.taken_back, one.dropped] = reported;
+        };
+        worker.report(&rig, report).await;
+        assert_eq!(status(&rig).await["delivered"], delivered, "{reported:?}");
+    }
 }

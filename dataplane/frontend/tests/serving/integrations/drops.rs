@@ -63,6 +63,7 @@ async fn a_full_backlog_drops_its_oldest_under_every_setting_and_the_count_survi
             expect_numbers(&mut consumer, 7..12).await;
             let empty = Backlog {
                 dropped: 7,
+                acknowledged: 5,
                 ..Backlog::default()
             };
             assert_eq!(backlog_with(&harness.frontend, ACME, 0).await, empty);

@@ -88,6 +88,7 @@ async fn a_dead_letter_reaches_only_its_session() {
     device.expect_nothing().await;
     let expected = Backlog {
         dead_letters: 2,
+        set_aside: 2,
         ..Backlog::default()
     };
     assert_eq!(backlog(&harness.frontend, ACME).await, expected);

@@ -48,6 +48,7 @@ fn settle(
         from,
         below,
         unsent,
+        is_counted,
     }: Settlement,
 ) -> Result<Reply, RowError> {
     if change.owned(fence)?.is_some()
@@ -59,6 +60,10 @@ fn settle(
             // What was dropped before this owner began can no longer be acknowledged.
             false => unsent.saturating_add(from.saturating_sub(row.settled_below)),
         };
+        if is_counted {
+            let acknowledged = (below - row.settled_below).saturating_sub(dropped);
+            count_acknowledged(change, fence.client, row, acknowledged)?;
+        }
         managed::count_dropped(change, fence.client, dropped)?;
         let settled = ManagedRow {
             settled_below: below,
@@ -68,6 +73,28 @@ fn settle(
         change.put(key, &settled.encode())?;
     }
     acknowledge::acknowledge(change, fence, below)
+}
+
+/// `before` is how far the consumer's queue was settled without these messages.
+fn count_acknowledged(
+    change: &mut Change<'_>,
+    consumer: &[u8],
+    before: ManagedRow,
+    count: u64,
+) -> Result<(), RowError> {
+    let Some(integration) = integration_of(consumer).filter(|_| count > 0) else {
+        return Ok(());
+    };
+    let Some(mut row) = managed::integration_row(change, integration)? else {
+        return Ok(());
+    };
+    // At least so many were acknowledged before the count began. A partition may not know its queue's former drops.
+    let uncounted = match change.tenant().is_spread() {
+        true => 0,
+        false => before.settled_below.saturating_sub(row.dropped),
+    };
+    row.acknowledged = Some(row.acknowledged.unwrap_or(uncounted).saturating_add(count));
+    change.put(Row::Integration(integration), &row.encode())
 }
 
 /// [`Reply::Busy`]: the next client still has a connection.

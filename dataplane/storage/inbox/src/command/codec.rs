@@ -331,7 +331,7 @@ fn read_fields<'a>(kind: u8, reader: &mut Reader<'a>) -> Option<Command<'a>> {
 /// Reads the kinds that have an enum of their own.
 fn read_grouped<'a>(kind: u8, reader: &mut Reader<'a>) -> Option<Command<'a>> {
     Some(match kind {
-        kind::ATTACH_MANAGED..=kind::COUNT_DROPPED => {
+        kind::ATTACH_MANAGED..=kind::SETTLE_COUNTED => {
             Command::Integration(IntegrationCommand::read(kind, reader)?)
         }
         kind::BEGIN_TRANSFER..=kind::REVIEW => {

@@ -32,7 +32,11 @@ impl<'a> IntegrationCommand<'a> {
         match self {
             Self::Attach(attach) => attach.write(out.u8(kind::ATTACH_MANAGED)),
             Self::Settle(fence, settlement) => {
-                fence.write(out.u8(kind::SETTLE)).varint(settlement.from);
+                let kind = match settlement.is_counted {
+                    true => kind::SETTLE_COUNTED,
+                    false => kind::SETTLE,
+                };
+                fence.write(out.u8(kind)).varint(settlement.from);
                 out.varint(settlement.below).varint(settlement.unsent);
             }
             Self::Remove(integration) => {
@@ -48,12 +52,13 @@ impl<'a> IntegrationCommand<'a> {
     pub(super) fn read(kind: u8, reader: &mut Reader<'a>) -> Option<Self> {
         Some(match kind {
             kind::ATTACH_MANAGED => Self::Attach(Attach::read(reader)?),
-            kind::SETTLE => Self::Settle(
+            kind::SETTLE | kind::SETTLE_COUNTED => Self::Settle(
                 Fence::read(reader)?,
                 Settlement {
                     from: reader.varint()?,
                     below: reader.varint()?,
                     unsent: reader.varint()?,
+                    is_counted: kind == kind::SETTLE_COUNTED,
                 },
             ),
             kind::REMOVE_INTEGRATION => Self::Remove(ObjectId::from_bytes(reader.id()?)),

@@ -61,3 +61,4 @@ pub(super) const ATTACH_MANAGED: u8 = 120;
 pub(super) const SETTLE: u8 = 121;
 pub(super) const REMOVE_INTEGRATION: u8 = 122;
 pub(super) const COUNT_DROPPED: u8 = 123;
+pub(super) const SETTLE_COUNTED: u8 = 124;

@@ -8,7 +8,7 @@ use std::time::Duration;
 use futures_util::future::join_all;
 use parking_lot::Mutex;
 use tessera_shard::{Proposal, ProposeError};
-use tessera_tenancy::TenantId;
+use tessera_tenancy::{ClusterLevel, TenantId};
 use tokio::time::{Instant, sleep_until};
 
 use super::owner::done;
@@ -204,7 +204,11 @@ impl Inbox {
         settlement: Option<Settlement>,
     ) -> Command<'a> {
         match settlement {
-            Some(settlement) => Command::Integration(IntegrationCommand::Settle(fence, settlement)),
+            Some(mut settlement) => {
+                let level = self.inner.store.level();
+                settlement.is_counted = level.allows(ClusterLevel::KEEPS_ACKNOWLEDGED);
+                Command::Integration(IntegrationCommand::Settle(fence, settlement))
+            }
             None => Command::AcknowledgeKeepingMarks(Acknowledged { fence, below }),
         }
     }

@@ -58,6 +58,7 @@ fn settle(fence: Fence<'_>, below: u64, unsent: u64) -> Command<'_> {
             from: 0,
             below,
             unsent,
+            is_counted: false,
         },
     ))
 }
@@ -69,6 +70,44 @@ fn a_repeated_or_late_settlement_counts_nothing_again() {
         world.apply(tenant(1), &settle(owned.fence(), below, unsent));
         assert_eq!(dropped(&world), 2);
     }
+}
+
+fn settle_counted(fence: Fence<'_>, below: u64, unsent: u64) -> Command<'_> {
+    let settlement = Settlement {
+        from: 0,
+        below,
+        unsent,
+        is_counted: true,
+    };
+    Command::Integration(IntegrationCommand::Settle(fence, settlement))
+}
+
+fn acknowledged(world: &World) -> u64 {
+    let stored = StoredIntegration::read(&world.rows, tenant(1), ID).unwrap();
+    stored.backlog.acknowledged
+}
+
+#[test]
+fn what_leaves_a_queue_counts_once_as_acknowledged_or_as_dropped() {
+    let (mut world, owned) = overflowed();
+    for (below, unsent, total) in [(2, 1, 1), (4, 2, 2), (4, 2, 2), (2, 1, 2), (5, 2, 3)] {
+        world.apply(tenant(1), &settle_counted(owned.fence(), below, unsent));
+        assert_eq!(acknowledged(&world), total);
+    }
+    assert_eq!(dropped(&world), 2);
+}
+
+#[test]
+fn the_count_begins_with_what_was_settled_at_a_lower_level_or_before_a_backup() {
+    let (mut world, owned) = overflowed();
+    world.apply(tenant(1), &settle(owned.fence(), 3, 2));
+    assert_eq!(acknowledged(&world), 0);
+    world.apply(tenant(1), &settle_counted(owned.fence(), 4, 2));
+    assert_eq!(acknowledged(&world), 2);
+    world.restore_all();
+    assert_eq!(acknowledged(&world), 0);
+    world.apply(tenant(1), &settle_counted(owned.fence(), 5, 2));
+    assert_eq!(acknowledged(&world), 3);
 }
 
 #[test]
@@ -134,6 +173,11 @@ fn the_stored_forms_are_golden() {
     let total = IntegrationRow {
         principal: Some(OWN),
         dropped: 7,
+        acknowledged: None,
+    };
+    let counted = IntegrationRow {
+        acknowledged: Some(9),
+        ..total
     };
     let settled = ManagedRow {
         settled_below: 4,
@@ -154,6 +198,11 @@ fn the_stored_forms_are_golden() {
             format!("11{id}000163"),
         ),
         (total.encode(), format!("010701{principal}")),
+        (counted.encode(), format!("010701{principal}09")),
+        (
+            settle_counted(fence, 4, 3).encode().to_vec(),
+            "017c0001630102000403".to_owned(),
+        ),
         (settled.encode(), "01040203".to_owned()),
         (figures.encode(), format!("01{}0100000001", "00".repeat(12))),
         (attach.encode().to_vec(), format!("0178{attach_fields}")),
