@@ -17,7 +17,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use tessera_api_types::worker::{Assignment, ConsumerState, ConsumerStatus};
-use tessera_sdk::mqtt::{Client, Closed, ReceiveBudget};
+use tessera_sdk::mqtt::{Client, Closed, ConnAck, ReceiveBudget};
 use tokio::sync::{Notify, watch};
 use tokio::time::{Instant, sleep, timeout};
 use tokio_util::sync::CancellationToken;
@@ -97,6 +97,7 @@ impl Consumer {
                 consumer: &self,
                 work: &work,
                 assignment,
+                later_work: assignments.clone(),
                 stop: CancellationToken::new(),
             };
             let remote = assignment.target.is_inward().then_some(&mut remote);
@@ -117,6 +118,8 @@ struct Job<'a> {
     consumer: &'a Consumer,
     work: &'a Work,
     assignment: &'a Assignment,
+    /// It has changed if the assignment is outdated, which `stop` says a moment later.
+    later_work: watch::Receiver<Work>,
     stop: CancellationToken,
 }
 
@@ -218,11 +221,12 @@ impl Job<'_> {
 
     async fn stay_subscribed(&self, source: &mut Source<'_>) -> Result<(), Interruption> {
         let (session, remote) = (&source.session, &mut source.remote);
-        let preparing = session.prepare(|acknowledgement| {
+        let plan = |acknowledgement: &ConnAck| {
             remote.as_mut().map_or_else(Plan::default, |remote| {
                 remote.note_connected(session, acknowledgement, self.status())
             })
-        });
+        };
+        let preparing = session.prepare(plan, self.until_free_to_unsubscribe(session));
         let granted = self.unless_stopped(Box::pin(preparing)).await??;
         self.note_subscribed(remote.as_deref_mut(), granted);
         self.status().note_working(End::Source);
@@ -271,7 +275,8 @@ impl Job<'_> {
     async fn subscribe(&self, session: &Session, client: &Client, mut plan: Plan) -> Vec<Granted> {
         let mut backoff = Backoff::default();
         loop {
-            match session.subscribe(client, &plan).await {
+            let is_free = self.until_free_to_unsubscribe(session);
+            match session.subscribe(client, &plan, is_free).await {
                 Ok(granted) => return granted,
                 Err(_) if client.closed().is_some() => {}
                 Err(failure) => self.note_failure(session, &backoff, &failure),
@@ -301,6 +306,18 @@ impl Job<'_> {
         let mut confirmed = self.consumer.shared.confirmed.subscribe();
         let polled = async { confirmed.wait_for(|began| *began > now).await.is_ok() };
         self.stop.run_until_cancelled(polled).await;
+    }
+
+    /// A former filter may have returned, and a node have subscribed to it. So it is removed only if a poll that began after
+    /// the session was connected confirms this assignment. A node that subscribes later takes the session over.
+    async fn until_free_to_unsubscribe(&self, session: &Session) {
+        if session.broker.is_own() && !self.assignment.former_filters.is_empty() {
+            self.consumer.shared.news.notify_one();
+            self.until_confirmed().await;
+            if self.later_work.has_changed().unwrap_or(true) {
+                std::future::pending::<()>().await;
+            }
+        }
     }
 
     const fn status(&self) -> &Status {

@@ -18,7 +18,7 @@ use crate::billing::spend_events;
 use crate::billing::spend_job::enforce_spend_limits;
 use crate::converting;
 use crate::input::list::unix_now;
-use crate::integrations::{alert_events, alerts, recovery};
+use crate::integrations::{alert_events, alerts, recovery, subscribing};
 use crate::mail::smtp::SmtpServer;
 use crate::people::second_factor;
 use crate::request::audit::{Audit, Auditor};
@@ -156,6 +156,7 @@ pub(crate) fn start(app: &Arc<App>, smtp_server: Option<SmtpServer>) {
     }
     spawn(app, spend_events::run(app.clone()));
     spawn(app, alert_events::run(app.clone()));
+    spawn(app, subscribing::run(app.clone()));
     spawn(app, app.clone().watch_database());
     for job in Job::ALL {
         spawn(app, run(app.clone(), job));

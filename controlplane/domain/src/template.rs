@@ -200,6 +200,22 @@ impl Contents {
     }
 }
 
+impl ObjectPlan {
+    /// Only the writes that let no device do more: those of new policies, which no login has yet. What is to be deleted stays a copy.
+    #[must_use]
+    pub fn harmless_part(mut self) -> Self {
+        self.writes.retain(|write| match write {
+            ObjectWrite::Create(_, object) => is_policy(object),
+            ObjectWrite::Replace(..) => false,
+            ObjectWrite::Delete(id, _) => {
+                self.copies.insert(*id);
+                false
+            }
+        });
+        self
+    }
+}
+
 impl ObjectWrite {
     const fn rank(&self) -> u8 {
         match self {

@@ -83,6 +83,7 @@ pub mod forwarded;
 pub mod idempotency;
 pub mod identity_providers;
 pub mod integration_alerts;
+pub mod integration_subscriptions;
 pub mod integration_workers;
 pub mod integrations;
 pub mod jobs;

@@ -298,6 +298,13 @@ impl Tx {
         Ok(())
     }
 
+    /// The same for a point that was set after another one, to which a later [`Self::roll_back_to`] must lead.
+    pub async fn release_rolled_back(&mut self, savepoint: Savepoint) -> Result<(), StoreError> {
+        self.roll_back_to(savepoint).await?;
+        self.sql.execute("release savepoint attempt").await?;
+        Ok(())
+    }
+
     /// Commits the transaction.
     pub async fn commit(self) -> Result<(), StoreError> {
         Ok(self.sql.transaction.commit().await?)

@@ -1,7 +1,9 @@
 //! Which revision of its template each tenant has, and whose turn it is to get a newer one.
 //!
-//! A tenant is **pending** if it was last tried with an older revision. Otherwise it is **applied**, or **failed** if that try
-//! has left an error. An organization has a rollout for as long as it may have tenants that are pending or failed.
+//! A tenant is **pending** if it was last tried with an older revision, or if it **waits** for nodes to subscribe its copies of
+//! integrations. Otherwise it is **applied**, or **failed** if that try has left an error.
+//!
+//! An organization has a rollout for as long as it may have tenants that are pending or failed.
 
 use std::time::Duration;
 
@@ -171,6 +173,39 @@ impl Tx {
         self.note_template(tenant, template, 0).await
     }
 
+    /// Notes that a locked tenant has only a part of its template so far. It gets no turn until that wait ends.
+    pub async fn begin_template_wait(&mut self, tenant: TenantId) -> Result<(), StoreError> {
+        self.run(sqlx::query!(
+            "update tenants set template_waits = true where tenant_id = $1",
+            tenant.as_bytes()
+        ))
+        .await?;
+        Ok(())
+    }
+
+    /// Gives a locked tenant its next turn, if it waits. The transaction sees its organization.
+    pub async fn end_template_wait(&mut self, tenant: &TenantRow) -> Result<(), StoreError> {
+        let ended = sqlx::query_scalar!(
+            "update tenants set template_waits = false, template_revision = 0 where tenant_id = $1 and template_waits returning tenant_id",
+            tenant.id.as_bytes()
+        );
+        let ended = ended.fetch_optional(&mut *self.sql).await?;
+        match tenant.organization.filter(|_| ended.is_some()) {
+            Some(organization) => self.start_rollout(organization).await,
+            None => Ok(()),
+        }
+    }
+
+    /// Whether a tenant waits, or is still to get the turn after that.
+    pub async fn has_part_of_template(&mut self, tenant: TenantId) -> Result<bool, StoreError> {
+        let found = sqlx::query_scalar!(
+            r#"select exists (select from tenants
+                where tenant_id = $1 and template_id is not null and (template_waits or template_revision = 0)) as "found!""#,
+            tenant.as_bytes()
+        );
+        Ok(found.fetch_one(&mut *self.sql).await?)
+    }
+
     /// The tenant's `ETag` changes only with what REST shows, so that a rollout fails no conditional write.
     async fn note_template(
         &mut self,
@@ -182,7 +217,7 @@ impl Tx {
         let settings: Vec<String> = settings.cloned().collect();
         self.run(sqlx::query!(
             r#"update tenants set template_id = $2, template_name = $3, template_settings = $4, template_revision = $5,
-                template_error = null, template_failed_at = null, template_retry_at = null,
+                template_error = null, template_failed_at = null, template_retry_at = null, template_waits = false,
                 revision = case when template_id is not distinct from $2 and template_settings = $4 then revision
                     else nextval('resource_revisions') end
             where tenant_id = $1"#,
@@ -204,7 +239,7 @@ impl Tx {
         reason: &str,
     ) -> Result<(), StoreError> {
         self.run(sqlx::query!(
-            r#"update tenants set template_revision = $2, template_error = $3, template_failed_at = since.at,
+            r#"update tenants set template_revision = $2, template_error = $3, template_failed_at = since.at, template_waits = false,
                 template_retry_at = now() + make_interval(secs => least(greatest(extract(epoch from now() - since.at)::float8, $4), $5))
             from (select coalesce(case when template_revision = $2 then template_failed_at end, now()) as at
                 from tenants where tenant_id = $1) since
@@ -225,8 +260,8 @@ impl Tx {
         template: &TemplateRow,
     ) -> Result<RolloutCounts, StoreError> {
         let counts = sqlx::query!(
-            r#"select count(*) filter (where template_revision >= $2 and template_error is null) as "applied!",
-                count(*) filter (where template_revision < $2) as "pending!",
+            r#"select count(*) filter (where template_revision >= $2 and template_error is null and not template_waits) as "applied!",
+                count(*) filter (where template_revision < $2 or template_waits) as "pending!",
                 count(*) filter (where template_revision >= $2 and template_error is not null) as "failed!"
             from tenants where template_id = $1"#,
             template.id.as_bytes(),

@@ -126,11 +126,12 @@ impl Session {
     }
 
     /// Sends all requests at once, because responses can wait behind messages for which there is no room. New filters come
-    /// first, so that a topic which old and new ones match has no gap.
+    /// first, so that a topic which old and new ones match has no gap. Former ones are removed when `is_free` has ended.
     pub(super) async fn subscribe(
         &self,
         client: &Client,
         plan: &Plan,
+        is_free: impl Future<Output = ()>,
     ) -> Result<Vec<Granted>, Failure> {
         let Subscriptions {
             wanted,
@@ -151,8 +152,11 @@ impl Session {
                 is_qos_0: code == ReasonCode::Success,
             })
         }));
-        let (granted, unsubscribed) =
-            tokio::join!(biased; subscribing, self.unsubscribe(client, unwanted));
+        let unsubscribing = async {
+            is_free.await;
+            self.unsubscribe(client, unwanted).await
+        };
+        let (granted, unsubscribed) = tokio::join!(biased; subscribing, unsubscribing);
         let granted = granted.into_iter().collect::<Result<_, Failure>>()?;
         unsubscribed?;
         // Only now, because the wider filter might have been refused.
@@ -173,6 +177,7 @@ impl Session {
     pub(super) async fn prepare(
         &self,
         on_connected: impl FnOnce(&ConnAck) -> Plan,
+        is_free: impl Future<Output = ()>,
     ) -> Result<Vec<Granted>, Failure> {
         let connected = self
             .broker
@@ -180,7 +185,8 @@ impl Session {
             .await?;
         drop(connected.messages);
         let plan = on_connected(&connected.acknowledgement);
-        let subscribed = timeout(PREPARE_TIMEOUT, self.subscribe(&connected.client, &plan)).await;
+        let subscribing = self.subscribe(&connected.client, &plan, is_free);
+        let subscribed = timeout(PREPARE_TIMEOUT, subscribing).await;
         connected.client.disconnect().await;
         subscribed.map_err(|_elapsed| {
             let name = self.broker.name();

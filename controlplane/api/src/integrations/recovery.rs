@@ -1,21 +1,13 @@
 //! Keeps integrations working after the restore of a tenant, and after the server key was replaced.
 
-use futures_util::future::try_join_all;
-use tessera_api_types::ErrorCode;
 use tessera_domain::backup::CredentialPage;
 use tessera_domain::integration::Pause;
 use tessera_domain::second_factor::former_fingerprints;
-use tessera_store::{IntegrationNew, IntegrationRow, StoreError, TenantRow, Tx, View};
-use tessera_tenancy::integration::ConsumerFilters;
-use tessera_tenancy::{NodeRequestKind, NodeResponse, TenantId};
+use tessera_store::{IntegrationNew, StoreError, TenantRow, Tx};
 
-use super::opened::Opened;
 use super::secrets::Secrets;
 use crate::app::App;
 use crate::error::ApiError;
-
-/// Integrations that are subscribed at the same time.
-const SUBSCRIBED_AT_ONCE: u32 = 16;
 
 /// Adds the integrations of a page that a locked tenant does not have yet. Each keeps its id and that of its credential,
 /// and so finds its sessions and its backlog. It gets a new login, and is paused.
@@ -43,43 +35,6 @@ pub(crate) async fn restore(
         tx.create_integration(tenant, &new).await?;
     }
     Ok(())
-}
-
-/// Gives the integrations of a suspended tenant their subscriptions, which restored data lacks if it is older than they are.
-/// Their workers would subscribe only after the first devices have published, or not at all.
-pub(crate) async fn subscribe(app: &App, tenant: TenantId) -> Result<(), ApiError> {
-    let mut after = String::new();
-    loop {
-        let mut tx = app.store.begin(View::Tenant(tenant)).await?;
-        let page = tx.integrations(tenant, &after, SUBSCRIBED_AT_ONCE).await?;
-        tx.commit().await?;
-        let Some(last) = page.last() else { break };
-        last.definition.name.as_str().clone_into(&mut after);
-        try_join_all(page.into_iter().map(|row| subscribe_one(app, row))).await?;
-    }
-    Ok(())
-}
-
-async fn subscribe_one(app: &App, row: IntegrationRow) -> Result<(), ApiError> {
-    let Opened { row, target, .. } = Opened::new(app, row);
-    if target.is_inward() {
-        return Ok(());
-    }
-    let request = NodeRequestKind::SubscribeIntegration(ConsumerFilters {
-        integration: row.id,
-        credential: row.credential,
-        filters: row.definition.filters,
-        is_shared: row.definition.consumers > 1,
-    });
-    let response = app.request_serving_node(row.tenant, request).await?;
-    if response == NodeResponse::Done {
-        return Ok(());
-    }
-    let detail = format!(
-        "no node has stored the subscriptions of integration {}",
-        row.definition.name
-    );
-    Err(ApiError::new(ErrorCode::NodesUnavailable, detail))
 }
 
 /// Moves one integration from a former server key to the current one. Returns whether there may be more.

@@ -1,15 +1,16 @@
-//! Waits for what workers report. It reads the database, because they may report to another control plane.
+//! Waits for what nodes confirm and workers report. It reads the database, because they may report to another control plane.
 
 use std::time::Duration;
 
 use tessera_api_types::ErrorCode;
 use tessera_api_types::worker::TEST_SECONDS_MAX;
 use tessera_store::{StoreError, View};
-use tessera_tenancy::{ObjectId, TenantId};
+use tessera_tenancy::{ObjectId, TenantId, TenantStatus};
 use tokio::time::{sleep, timeout};
 
 use super::opened::Opened;
 use super::quotes::TestOutcome;
+use super::subscribing::has_unsubscribed_copies;
 use crate::app::App;
 use crate::error::ApiError;
 use crate::random::random_bytes;
@@ -24,36 +25,48 @@ const LOOK_EVERY: Duration = Duration::from_millis(150);
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Subscription {
     Made,
-    /// No worker is alive, or none is meant to subscribe.
-    NotExpected,
     Missing,
 }
 
-pub(crate) async fn subscription(app: &App, tenant: TenantId, id: ObjectId) -> Subscription {
+/// Waits until nodes have the filters of an integration, and its consumers follow them if those run.
+pub(crate) async fn subscription(
+    app: &App,
+    (tenant, status): (TenantId, TenantStatus),
+    id: ObjectId,
+) -> Subscription {
     let look = || async move {
-        let mut tx = app.store.begin(View::Tenant(tenant)).await?;
+        let mut tx = app.store.begin(View::Platform).await?;
+        let unsubscribed = tx.unsubscribed_integrations(tenant).await?;
         let (row, workers) = (tx.integration_with_id(id).await?, tx.worker_ids().await?);
         tx.commit().await?;
-        Ok(match row {
-            Some(row) => subscription_of(&Opened::new(app, row), &workers),
-            None => Some(Subscription::NotExpected),
-        })
+        let has_workers = status == TenantStatus::Active && !workers.is_empty();
+        let is_behind = |row| has_workers && awaits_consumers(&Opened::new(app, row));
+        let is_due = unsubscribed.iter().any(|one| one.id == id) || row.is_some_and(is_behind);
+        Ok((!is_due).then_some(Subscription::Made))
     };
     until_found(app, SUBSCRIPTION_LIMIT, look)
         .await
         .unwrap_or(Subscription::Missing)
 }
 
-/// `None` while it is worth waiting. An inward integration subscribes at its target, and so not while it is paused.
-fn subscription_of(integration: &Opened, workers: &[u64]) -> Option<Subscription> {
-    let is_inward = integration.target.is_inward();
-    if integration.has_subscribed() {
-        Some(Subscription::Made)
-    } else if workers.is_empty() || (is_inward && integration.row.definition.pause.is_some()) {
-        Some(Subscription::NotExpected)
-    } else {
-        None
-    }
+/// An inward integration subscribes at its target, and so not while it is paused.
+fn awaits_consumers(integration: &Opened) -> bool {
+    let rests = integration.target.is_inward() && integration.row.definition.pause.is_some();
+    !integration.has_subscribed() && !rests
+}
+
+/// Waits until nodes have the filters of a tenant's copies, and the tenant has all of its template.
+pub(crate) async fn whole_template(app: &App, tenant: TenantId) -> Subscription {
+    let look = || async move {
+        let mut tx = app.store.begin(View::Platform).await?;
+        let is_due = has_unsubscribed_copies(&mut tx, tenant).await?
+            || tx.has_part_of_template(tenant).await?;
+        tx.commit().await?;
+        Ok((!is_due).then_some(Subscription::Made))
+    };
+    until_found(app, SUBSCRIPTION_LIMIT, look)
+        .await
+        .unwrap_or(Subscription::Missing)
 }
 
 /// Refuses a test that nobody would run.

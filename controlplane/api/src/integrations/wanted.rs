@@ -166,6 +166,7 @@ impl Wanted {
         if self.definition.filters != row.definition.filters {
             tx.set_integration_policy(row, &self.policy(row.id)?)
                 .await?;
+            tx.order_subscribing(row.id).await?;
         }
         let has_new_secrets = former.secrets.as_ref() != Some(&self.secrets);
         if has_new_secrets {

@@ -13,7 +13,6 @@ use axum::response::{IntoResponse, Json, Response};
 use tessera_api_types::{Integration, IntegrationPut, Page, WriteAccepted};
 use tessera_domain::Scope;
 use tessera_store::{IntegrationRow, TenantRow};
-use tessera_tenancy::TenantStatus;
 use utoipa_axum::router::OpenApiRouter;
 
 use super::objects::{checked_name, name_schema};
@@ -89,8 +88,8 @@ async fn get_integration(
 /// Creates an integration, or replaces its settings.
 ///
 /// It needs the scopes `tenants:write` and `messages:read`, and for the direction `in` also `messages:write`. An integration
-/// gets the messages that are published after it has subscribed. If a worker is running, `wait=applied` waits up to eight
-/// more seconds for that. 409 `integration_conflict`: the type of target, the direction, or the choice between one and
+/// gets the messages that are published after it has subscribed. That needs no worker, and `wait=applied` waits up to eight
+/// more seconds for it. 409 `integration_conflict`: the type of target, the direction, or the choice between one and
 /// several consumers would change.
 #[utoipa::path(put, path = "/v1/tenants/{tenant}/integrations/{integration}", tag = "integrations",
     params(("tenant" = String, Path, description = "Its id or slug"),
@@ -123,8 +122,8 @@ async fn put_integration(
                 &precondition,
             )
             .await?;
-            if waits && tenant.effective_status() == TenantStatus::Active {
-                awaited.get_or_init(|| (tenant.id, id));
+            if waits {
+                awaited.get_or_init(|| ((tenant.id, tenant.effective_status()), id));
             }
             Ok(audited)
         })

@@ -1,4 +1,7 @@
 //! Makes one tenant equal to a template, and writes only what differs.
+//!
+//! A change may let devices publish to a topic, and add that topic to an integration. So if nodes lack filters of its copies, a
+//! tenant first gets only the integrations, and **waits** for the rest until [they are subscribed](crate::integrations::subscribing).
 
 use std::collections::BTreeSet;
 
@@ -7,13 +10,14 @@ use tessera_domain::setting;
 use tessera_domain::template::{
     Contents, FormerPolicies, NameTaken, ObjectPlan, ObjectWrite, PresentObject,
 };
-use tessera_store::{ObjectRow, TemplateRow, TenantRow, TenantUpdate, Tx};
+use tessera_store::{ObjectRow, TemplateRow, TenantRow, TenantUpdate, Tx, View};
 use tessera_tenancy::{ObjectName, ObjectType, TenantId};
 
 use super::forced::Backlogs;
 use crate::app::App;
 use crate::error::ApiError;
 use crate::integrations::opened::Opened;
+use crate::integrations::subscribing::has_unsubscribed_copies;
 use crate::integrations::wanted::{Wanted, check_total_size, check_unchangeable};
 use crate::random::random_bytes;
 use crate::tenants::object_limits::{check_counts, refuse_if_used};
@@ -26,14 +30,31 @@ struct IntegrationPlan {
     writes: Vec<(Wanted, Option<Opened>)>,
 }
 
+/// Whether devices may be connected to a tenant, or have a login for it.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(crate) enum Devices {
+    /// The transaction has created the tenant.
+    NoneYet,
+    /// The transaction has the view of the tenant.
+    Possible,
+}
+
+/// How much of its template a tenant has got.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(crate) enum Copied {
+    All,
+    /// The rollout brings the rest.
+    Integrations,
+}
+
 /// Gives a locked tenant this template, or none. After an error, the caller must roll back.
 pub(crate) async fn apply(
     app: &App,
     tx: &mut Tx,
     tenant: &TenantRow,
     template: Option<&TemplateRow>,
-    backlogs: Backlogs,
-) -> Result<(), ApiError> {
+    (backlogs, devices): (Backlogs, Devices),
+) -> Result<Copied, ApiError> {
     let nothing = Contents::default();
     let contents = template.map_or(&nothing, |row| &row.contents);
     let is_same = tenant.template.as_ref().map(|had| had.id) == template.map(|row| row.id);
@@ -43,7 +64,7 @@ pub(crate) async fn apply(
         false => (FormerPolicies::Keep, backlogs),
     };
     let present = tx.all_objects(tenant.id).await?;
-    let objects = plan_objects(tenant, contents, &present, former_policies)?;
+    let mut objects = plan_objects(tenant, contents, &present, former_policies)?;
     let integrations = tx.lock_copies(tenant.id, contents).await?.into_iter();
     let integrations = integrations.map(|row| Opened::new(app, row)).collect();
     let integrations = plan_integrations(app, template, integrations, backlogs)?;
@@ -52,13 +73,31 @@ pub(crate) async fn apply(
     tx.lock_revision_counter().await?;
     tx.set_template_caps(tenant.id, &contents.caps).await?;
     write_settings(tx, tenant, contents).await?;
+    write_integrations(app, tx, tenant.id, integrations).await?;
+    tx.set_tenant_template(tenant.id, template).await?;
+    let mut copied = Copied::All;
+    if devices == Devices::Possible && must_wait(tx, tenant.id).await? {
+        // The rest is tried, so that a tenant which cannot take it stays as it was.
+        let savepoint = tx.savepoint().await?;
+        let tried = write_objects(tx, tenant.id, &objects).await;
+        tx.release_rolled_back(savepoint).await?;
+        tried?;
+        tx.begin_template_wait(tenant.id).await?;
+        (objects, copied) = (objects.harmless_part(), Copied::Integrations);
+    }
     write_objects(tx, tenant.id, &objects).await?;
     let copies = present.iter().filter(|row| row.is_copy).map(|row| row.id);
     if objects.copies != BTreeSet::from_iter(copies) {
         tx.mark_copies(tenant.id, objects.copies).await?;
     }
-    write_integrations(app, tx, tenant.id, integrations).await?;
-    Ok(tx.set_tenant_template(tenant.id, template).await?)
+    Ok(copied)
+}
+
+async fn must_wait(tx: &mut Tx, tenant: TenantId) -> Result<bool, ApiError> {
+    tx.set_view(View::Platform).await?;
+    let must_wait = has_unsubscribed_copies(tx, tenant).await?;
+    tx.set_view(View::Tenant(tenant)).await?;
+    Ok(must_wait)
 }
 
 fn plan_objects(

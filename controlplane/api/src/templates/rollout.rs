@@ -7,7 +7,7 @@ use serde_json::json;
 use tessera_api_types::ErrorCode;
 use tessera_store::{StoreError, TemplateRow, TenantRow, Tx, View};
 
-use super::copying;
+use super::copying::{self, Copied, Devices};
 use super::forced::Backlogs;
 use crate::app::App;
 use crate::error::ApiError;
@@ -49,11 +49,16 @@ pub(super) async fn try_tenant(
     template: &TemplateRow,
 ) -> Result<bool, StoreError> {
     let savepoint = tx.savepoint().await?;
-    let applying = copying::apply(app, tx, tenant, Some(template), Backlogs::MayDiscard);
-    if let Err(error) = Box::pin(applying).await {
-        tx.roll_back_to(savepoint).await?;
-        note_failure(tx, tenant, template, &error).await?;
-        return Ok(false);
+    let terms = (Backlogs::MayDiscard, Devices::Possible);
+    match Box::pin(copying::apply(app, tx, tenant, Some(template), terms)).await {
+        Ok(Copied::All) => {}
+        // The turn that brings the rest writes the entry.
+        Ok(Copied::Integrations) => return Ok(true),
+        Err(error) => {
+            tx.roll_back_to(savepoint).await?;
+            note_failure(tx, tenant, template, &error).await?;
+            return Ok(false);
+        }
     }
     let state = json!({"name": template.name, "revision": template.revision});
     let audit = Audit::of("templates", &template.name).in_tenant(tenant);

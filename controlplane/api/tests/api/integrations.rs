@@ -4,6 +4,7 @@ mod alerts;
 mod certificates;
 pub(crate) mod mock_worker;
 mod secrets;
+pub(crate) mod subscribing;
 mod workers;
 
 use reqwest::Method;
@@ -307,6 +308,7 @@ fn node_with_a_dead_letter(request: &NodeRequest) -> NodeResponse {
             oldest_ms: Some(1_000),
             dropped: 3,
             dead_letters: 1,
+            ..Backlog::default()
         });
     };
     let mut response = crate::stored::respond(request);

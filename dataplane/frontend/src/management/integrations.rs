@@ -1,7 +1,8 @@
-//! Subscribes an integration after a restore, and removes one that a restored database lacks.
+//! Subscribes an integration without its worker, and removes one that a restored database lacks.
 
 use std::sync::Arc;
 
+use tessera_config::MessageWriter;
 use tessera_dist::{Receiver, RouteOptions};
 use tessera_inbox::{
     AttachLog, AttachRequest, EXPIRY_NEVER, NewSubscription, SessionKind, SessionRef, WillEnd,
@@ -24,6 +25,11 @@ impl Frontend {
     ) -> Result<NodeResponse, RequestError> {
         if !self.state.dist.is_in_contact(tenant) {
             return Err(RequestError::NoLease);
+        }
+        // The integration may not have reached this node yet, or be deleted by now.
+        let credential = self.state.config.message_writer(tenant, wanted.credential);
+        if !matches!(credential, Some(MessageWriter::Present(_))) {
+            return Ok(NodeResponse::Absent);
         }
         let subscriptions = subscriptions_of(wanted)?;
         let client = ClientId::try_from(consumer_client_id(wanted.integration, 0).as_str())?;

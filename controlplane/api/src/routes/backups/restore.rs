@@ -13,6 +13,7 @@ use tessera_tenancy::{AttemptId, BackupId, NodeId, TenantId, TenantStatus};
 use crate::app::App;
 use crate::error::ApiError;
 use crate::integrations::recovery;
+use crate::integrations::subscribing::subscribe_restored;
 use crate::random::random_bytes;
 use crate::request::audit::{Audit, Auditor};
 use crate::restoring::{refuse_while_converting, refuse_while_restoring, set_status};
@@ -172,12 +173,20 @@ pub(super) async fn check_load(
 pub(super) async fn finish(app: &App, auditor: &Auditor, attempt: Attempt) -> Result<(), ApiError> {
     let (tx, _, row) = open(app, attempt).await?;
     tx.commit().await?;
-    // A whole tenant gets the integrations of its data.
     if row.stage == RestoreStage::Loading && row.scope != RestoreScope::Tenant {
-        recovery::subscribe(app, attempt.tenant).await?;
+        subscribe_restored(app, attempt.tenant).await?;
     }
-    let (mut tx, mut tenant, row) = open(app, attempt).await?;
-    if (row.stage, row.scope) == (RestoreStage::Loading, RestoreScope::Tenant) {
+    let (mut tx, mut tenant, mut row) = open(app, attempt).await?;
+    let is_whole =
+        |row: &RestoreRow| (row.stage, row.scope) == (RestoreStage::Loading, RestoreScope::Tenant);
+    if is_whole(&row) {
+        tenant = Box::pin(finish_restore(app, &mut tx, tenant)).await?;
+    }
+    // A whole tenant gets the integrations of its data, but its template may have further filters by now.
+    if is_whole(&row) && tx.has_part_of_template(tenant.id).await? {
+        commit(app, tx).await?;
+        subscribe_restored(app, attempt.tenant).await?;
+        (tx, tenant, row) = open(app, attempt).await?;
         tenant = Box::pin(finish_restore(app, &mut tx, tenant)).await?;
     }
     resume(&mut tx, auditor, &tenant, row).await?;

@@ -59,6 +59,8 @@ async fn get_integration_status(
     let quotes = Quotes::for_caller(&read.caller, &tenant, &integration.row);
     let mut status = integration.status(&tenant, &workers, quotes);
     if let Some(backlog) = backlog(&read.app, &integration.row).await {
+        // Metrics keep the workers' count, because a counter must not fall while no node responds.
+        status.delivered = integration.progress.delivered_with(&backlog);
         add_backlog(&mut status, backlog, &integration.progress);
     }
     Ok(Json(status).into_response())
@@ -136,7 +138,8 @@ async fn run_test(app: &App, integration: &Opened) -> Result<TestOutcome, ApiErr
         .await
         .map_err(|_| ApiError::unavailable())??;
     if outcome.result.ok
-        && waiting::subscription(app, row.tenant, row.id).await == Subscription::Missing
+        && waiting::subscription(app, (row.tenant, TenantStatus::Active), row.id).await
+            == Subscription::Missing
     {
         let message = "The target works, but the integration has not subscribed to its topics yet. Check its status.";
         return Ok(TestOutcome::failed(

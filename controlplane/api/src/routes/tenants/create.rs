@@ -28,6 +28,7 @@ use crate::routes::collect;
 use crate::routing::handler::routes;
 use crate::templates::attaching;
 use crate::templates::awaited_copies::AwaitedCopies;
+use crate::templates::copying::Devices;
 use crate::templates::forced::Backlogs;
 use crate::templates::managed::refuse_managed_settings;
 use crate::tenants::suspension::refuse_suspended_organization;
@@ -252,7 +253,8 @@ async fn set_up(
     };
     let mut row = tx.update_tenant(new, &update).await?;
     if template.is_some() {
-        row = attaching::attach(app, tx, &row, template, Backlogs::Keep).await?;
+        row =
+            attaching::attach(app, tx, &row, template, (Backlogs::Keep, Devices::NoneYet)).await?;
         refuse_managed_settings(&row, &setup.settings)?;
     }
     Ok(row)

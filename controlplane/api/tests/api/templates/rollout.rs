@@ -6,6 +6,7 @@ use serde_json::{Value, json};
 use super::{Saas, T, TEMPLATE, all_copies, full, policy, with};
 use crate::integrations::body;
 use crate::integrations::mock_worker::MockWorker;
+use crate::integrations::subscribing::SubscribingNode;
 
 const HOLD_THE_JOB: &str = "update jobs set due_at = 'infinity' where name = 'roll_out_templates'";
 const FREE_THE_JOB: &str = "update jobs set due_at = now() where name = 'roll_out_templates'";
@@ -284,4 +285,77 @@ async fn a_rotation_and_a_pause_reach_every_copy() {
             .to_string()
             .contains(&of_events.field("/event_webhooks/events/secret"))
     );
+}
+
+/// [`full`], in which devices may publish to `b/#` and an integration takes that.
+fn with_topic_b() -> Value {
+    let mut next = with("/policies/device", policy("b/#"));
+    next["integrations"]["hook"]["filters"] = json!(["b/#"]);
+    next
+}
+
+async fn topic_of_devices(saas: &Saas) -> String {
+    let policy = saas.get(&format!("{T}/policies/device")).await;
+    policy.field("/statements/0/topics/0")
+}
+
+#[tokio::test]
+async fn devices_may_publish_to_a_new_topic_only_when_nodes_have_its_filter() {
+    let (saas, _) = Saas::with_tenant().await;
+    let mut node = SubscribingNode::start(&saas.rig).await;
+    node.fail(true);
+    saas.put(TEMPLATE, &with_topic_b()).expect(200).await;
+    node.until_it_has_failed("b/#").await;
+    saas.until(HAS_ENDED).await;
+    let status = saas.get(&format!("{TEMPLATE}/status")).await.json();
+    assert_eq!(counts(&status), [0, 1, 0]);
+    assert_eq!(topic_of_devices(&saas).await, "a/#");
+
+    node.fail(false);
+    saas.until("select exists (select from audit_entries where operation = 'apply_template')")
+        .await;
+    assert!(node.has("b/#"));
+    assert_eq!(topic_of_devices(&saas).await, "b/#");
+    assert_eq!(counts(&saas.settled().await), [1, 0, 0]);
+    assert_eq!(saas.belongings().await, all_copies());
+}
+
+#[tokio::test]
+async fn a_tenant_that_changes_its_template_keeps_its_logins_until_nodes_have_the_filters() {
+    let (saas, _) = Saas::with_tenant().await;
+    let mut next = with_topic_b();
+    next["token_issuers"] = json!({});
+    saas.put("/v1/organizations/corp/templates/next", &next)
+        .expect(201)
+        .await;
+    let mut node = SubscribingNode::start(&saas.rig).await;
+    node.fail(true);
+    let checking = async {
+        node.until_it_has_failed("b/#").await;
+        assert_eq!(topic_of_devices(&saas).await, "a/#");
+        assert_eq!(saas.belongings().await["login"], "next");
+        node.fail(false);
+    };
+    tokio::join!(saas.set_template("", json!("next")).expect(200), checking);
+    saas.until("select exists (select from audit_entries where operation = 'apply_template')")
+        .await;
+    assert_eq!(topic_of_devices(&saas).await, "b/#");
+    assert_eq!(saas.belongings().await.get("login"), None);
+}
+
+#[tokio::test]
+async fn a_tenant_that_cannot_take_the_policies_does_not_get_the_filters_either() {
+    let (saas, _) = Saas::with_tenant().await;
+    let _node = SubscribingNode::start(&saas.rig).await;
+    let user = json!({"username": "pump", "policy_name": "device"});
+    saas.call(Method::POST, &format!("{T}/credentials"))
+        .json(&user)
+        .expect(201)
+        .await;
+    let mut next = with_topic_b();
+    (next["policies"], next["token_issuers"]) = (json!({}), json!({}));
+    saas.put(TEMPLATE, &next).expect(200).await;
+    assert_eq!(counts(&saas.settled().await), [0, 0, 1]);
+    let hook = saas.get(&format!("{T}/integrations/hook")).await;
+    assert_eq!(hook.field("/filters/0"), "a/#");
 }

@@ -57,3 +57,20 @@ async fn a_node_subscribes_an_integration_whose_worker_is_away() {
         }
     }
 }
+
+#[tokio::test(start_paused = true)]
+async fn a_node_subscribes_no_integration_that_it_does_not_know() {
+    let (harness, _publisher) = start().await;
+    harness.change(delete(ACME));
+    for name in [MANAGED, "not-yet-pushed"] {
+        let kind = NodeRequestKind::SubscribeIntegration(ConsumerFilters {
+            integration: ID,
+            credential: credential_id(ACME, name),
+            filters: vec!["t/#".to_owned()],
+            is_shared: false,
+        });
+        let response = respond(&harness.frontend, ACME, kind).await;
+        assert_eq!(response, NodeResponse::Absent);
+    }
+    assert_eq!(harness.routes(ACME).await, 0);
+}
