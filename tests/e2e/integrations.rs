@@ -3,6 +3,7 @@
 mod bridges;
 mod endpoint;
 mod export;
+mod full;
 mod postgresql;
 mod rig;
 mod shared;

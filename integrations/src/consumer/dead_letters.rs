@@ -1,7 +1,7 @@
 //! Keeps the messages that a target has refused, in the queue of a session of their own.
 
+use std::future::ready;
 use std::sync::Arc;
-use std::time::Duration;
 
 use tessera_api_types::worker::{Assignment, DeadLetterNote};
 use tessera_sdk::mqtt::{
@@ -9,7 +9,6 @@ use tessera_sdk::mqtt::{
     ReceiveBudget, RequestError, SubscriptionOptions,
 };
 use tessera_tenancy::integration::{dead_letter_client_id, dead_letter_topic};
-use tokio::time::timeout;
 
 use super::session::{Plan, Session, Subscriptions};
 use crate::broker::{Broker, Nodes, Purpose};
@@ -17,9 +16,6 @@ use crate::failure::{Cause, Failure};
 use crate::metrics::Outcome;
 use crate::record::{Origin, Record, USER_PROPERTIES_MAX, take_last_property, take_stamp};
 use crate::status::for_tenant;
-
-/// A large message may wait a minute for its turn at a node.
-const STORE_TIMEOUT: Duration = Duration::from_secs(90);
 
 pub(super) struct DeadLetters {
     topic: String,
@@ -53,6 +49,9 @@ impl DeadLetters {
     }
 
     /// Returns when the broker has the dead letter, or can never take it. After an error, try again.
+    ///
+    /// A full tenant lets it wait for any time. It is not sent again meanwhile, because each copy could be stored in the end.
+    /// The keep alive notices a broker that is gone.
     pub(super) async fn store(&mut self, record: &Record, error: &str) -> Result<Outcome, Failure> {
         let Some(letter) = wrap(&self.topic, record, error) else {
             return Ok(Outcome::Dropped);
@@ -67,16 +66,16 @@ impl DeadLetters {
                     .client
             }
         };
-        match timeout(STORE_TIMEOUT, client.publish(letter)).await {
-            Ok(Ok(ReasonCode::NoMatchingSubscribers)) | Err(_) => {
+        match client.publish(letter).await {
+            Ok(ReasonCode::NoMatchingSubscribers) => {
                 self.has_session = false;
                 Err(Failure::unreached("a dead letter could not be stored yet"))
             }
-            Ok(Ok(_)) => {
+            Ok(_) => {
                 self.connection = Some(client);
                 Ok(Outcome::DeadLetter)
             }
-            Ok(Err(error)) => {
+            Err(error) => {
                 let failure = self.publisher.explain("a dead letter", &error);
                 // The credential's policy may not have reached the node yet.
                 let is_forbidden = matches!(
@@ -107,7 +106,7 @@ impl DeadLetters {
 
     async fn ensure_session(&mut self) -> Result<(), Failure> {
         if !self.has_session {
-            self.session.prepare(|_| Plan::default()).await?;
+            self.session.prepare(|_| Plan::default(), ready(())).await?;
             self.has_session = true;
         }
         Ok(())

@@ -1,10 +1,12 @@
 //! Does what the rule says, until each message is delivered or a dead letter.
 
 use std::ops::Range;
+use std::pin::pin;
 use std::time::{Duration, Instant};
 
 use tessera_api_types::worker::ResendOrder;
 use tessera_sdk::mqtt::Message;
+use tokio::time::timeout;
 
 use super::backoff::{Backoff, with_jitter};
 use super::dead_letters::{self, DeadLetters};
@@ -16,7 +18,7 @@ use super::rule::{Rule, Step, Written};
 use super::session::is_removed;
 use super::window::Window;
 use super::{Interruption, Job};
-use crate::failure::Failure;
+use crate::failure::{Cause, Failure};
 use crate::metrics::Outcome;
 use crate::record::Record;
 use crate::status::End;
@@ -24,6 +26,12 @@ use crate::targets::{IDLE_AFTER, Sent};
 
 /// MQTT does not say that a queue is empty. One that is silent for so long counts as empty. A mistake loses nothing.
 const EMPTY_AFTER: Duration = Duration::from_secs(5);
+
+/// A dead letter that is not stored within this time shows as a failure.
+const STUCK_AFTER: Duration = Duration::from_secs(5);
+
+const NO_ROOM: &str = "a message that the target has refused waits for room among the dead letters, and holds up the backlog; \
+    delete dead letters, fix the target and resend them, or ask for a higher limit `session_bytes`";
 
 const NOT_RETAINED: &str = "Retained messages of the remote broker were delivered but not retained, \
     because the tenant is at its limit of retained messages.";
@@ -117,7 +125,9 @@ impl<'a> Delivery<'a> {
         self.intake.is_resending = true;
         while order.messages > 0 && job.unless_stopped(window.wait(EMPTY_AFTER)).await?? {
             let delivered = self.deliver(&mut window).await;
-            order.messages = window.intake_left + window.waiting.len() as u64;
+            let left = window.intake_left + window.waiting.len() as u64;
+            job.status().count_taken_back(order.messages - left);
+            order.messages = left;
             self.resend = Some(order);
             delivered?;
         }
@@ -226,7 +236,16 @@ impl<'a> Delivery<'a> {
         let outcome = loop {
             window.check_open()?;
             let record = &window.waiting[0].record;
-            match self.dead_letters.store(record, &failure.to_string()).await {
+            let error = failure.to_string();
+            let mut storing = pin!(self.dead_letters.store(record, &error));
+            let stored = match timeout(STUCK_AFTER, &mut storing).await {
+                Ok(stored) => stored,
+                Err(_elapsed) => {
+                    status.note_failing(End::Target, &Failure::new(Cause::Slow, NO_ROOM));
+                    storing.await
+                }
+            };
+            match stored {
                 Ok(outcome) => break outcome,
                 Err(fault) if backoff.has_lasted() => status.note_failing(End::Target, &fault),
                 Err(_passing) => {}

@@ -251,6 +251,12 @@ impl MqttTarget {
                 Cause::OverRate,
                 format!("{name} did not acknowledge a message, as if it were above its rate limit"),
             ),
+            false if self.destination.is_own() => Failure::new(
+                Cause::Slow,
+                format!(
+                    "{name} did not acknowledge a message in time, as when a queue of its receivers is full"
+                ),
+            ),
             false => Failure::new(Cause::Slow, format!("{name} did not respond in time")),
         }
     }
