@@ -1282,7 +1282,7 @@ type IntegrationStatus struct {
 	BacklogMessages *int64 `json:"backlog_messages,omitzero"`
 	// How many messages are kept because the target has refused them.
 	DeadLetters *int64 `json:"dead_letters,omitzero"`
-	// How many messages it has delivered. The last seconds before the crash of a worker may be missing from this count.
+	// How many messages its target has acknowledged. A bridge may lack the last seconds before the crash of its worker.
 	Delivered int64 `json:"delivered"`
 	// How many messages were dropped from the backlog since the integration was created.
 	Dropped *int64 `json:"dropped,omitzero"`

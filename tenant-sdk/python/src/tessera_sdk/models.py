@@ -1989,8 +1989,8 @@ class IntegrationStatus(TypedDict):
     dead_letters: NotRequired[int]
     """How many messages are kept because the target has refused them."""
     delivered: int
-    """How many messages it has delivered. The last seconds before the crash of a worker may be missing from this
-    count.
+    """How many messages its target has acknowledged. A bridge may lack the last seconds before the crash of its
+    worker.
     """
     dropped: NotRequired[int]
     """How many messages were dropped from the backlog since the integration was created."""

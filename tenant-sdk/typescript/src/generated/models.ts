@@ -1551,8 +1551,8 @@ export interface IntegrationStatus {
   /** How many messages are kept because the target has refused them. */
   dead_letters?: number | undefined;
   /**
-   * How many messages it has delivered. The last seconds before the crash of a worker may be missing from this
-   * count.
+   * How many messages its target has acknowledged. A bridge may lack the last seconds before the crash of its
+   * worker.
    */
   delivered: number;
   /** How many messages were dropped from the backlog since the integration was created. */

@@ -5687,9 +5687,9 @@ class AsyncOperations:
         """Creates an integration, or replaces its settings.
 
         It needs the scopes `tenants:write` and `messages:read`, and for the direction `in` also `messages:write`.
-        An integration gets the messages that are published after it has subscribed. If a worker is running,
-        `wait=applied` waits up to eight more seconds for that. 409 `integration_conflict`: the type of target,
-        the direction, or the choice between one and several consumers would change.
+        An integration gets the messages that are published after it has subscribed. That needs no worker, and
+        `wait=applied` waits up to eight more seconds for it. 409 `integration_conflict`: the type of target, the
+        direction, or the choice between one and several consumers would change.
 
         `PUT /v1/tenants/{tenant}/integrations/{integration}`
 
