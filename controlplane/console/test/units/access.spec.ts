@@ -87,6 +87,11 @@ test("a preview that has missed a node is no good news", () => {
     examples: [],
   };
   expect(summarize(preview).tone).toBe("good");
+  expect(summarize({ ...preview, queued_incomplete: true }).tone).toBe("warn");
+  expect(summarize({ ...preview, examined: 0, queued_denied: 2 })).toMatchObject({
+    tone: "warn",
+    sentences: expect.arrayContaining(["2 queued messages would be dropped."]),
+  });
   expect(summarize({ ...preview, examined: 0, nodes_missing: 1 })).toMatchObject({
     tone: "warn",
     sentences: [expect.stringContaining("Part of the broker did not respond"), expect.any(String)],

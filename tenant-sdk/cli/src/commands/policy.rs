@@ -314,3 +314,21 @@ impl Printed for SharedPolicy {
         &self.info
     }
 }
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn queued_messages_go_unmentioned_only_if_all_were_checked_and_none_is_denied() {
+        let text = |denied, is_incomplete| {
+            let mut preview = PolicyPreview::default();
+            (preview.queued_denied, preview.queued_incomplete) = (denied, is_incomplete);
+            queued_text(&preview).unwrap_or_default()
+        };
+        assert_eq!(text(0, false), "");
+        assert!(text(0, true).contains("not all"));
+        assert!(text(20, false).contains("deny: 20."));
+        assert!(text(20, true).contains("deny: at least 20."));
+    }
+}

@@ -10,7 +10,9 @@ use tessera_tenancy::{
 
 use super::diagnose;
 use crate::client::{Device, Hello};
+use crate::clock::until;
 use crate::harness::{ACME, BETA, Harness, credential, set_tenant_with, tenant_id};
+use crate::reauthorised::denied;
 
 const ID: ObjectId = ObjectId::from_bytes([5; 16]);
 
@@ -224,5 +226,5 @@ async fn the_queued_messages_that_are_counted_are_those_that_the_real_change_dro
         reader.receive_all(allowed).await;
         reader.expect_nothing().await;
     }
-    assert_eq!(crate::reauthorised::denied(&harness), 3 * EACH as u64);
+    until(|| denied(&harness) == 3 * EACH as u64).await;
 }

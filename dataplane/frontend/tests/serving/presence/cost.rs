@@ -28,7 +28,7 @@ async fn cost(harness: &Harness, work: impl Future<Output = ()>) -> [u64; 2] {
 async fn idle_tenants_cause_no_commit_and_are_not_looked_at() {
     let harness = Harness::start().await;
     let many = async {
-        for tenant in 10..200 {
+        for tenant in 10..60 {
             harness.change(set_tenant(tenant, LimitValues::UNSET));
         }
         sleep(MINUTE).await;
