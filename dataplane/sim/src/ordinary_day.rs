@@ -19,7 +19,7 @@ use tessera_tenancy::{
 };
 use tokio::time::{Instant, sleep, timeout};
 
-use self::clients::{Consumer, Sensor, take_pictures};
+use self::clients::{Consumer, Sensor, secret_of, take_pictures};
 use self::ledger::Ledger;
 use crate::contract;
 use crate::journal::{Journal, Violation};
@@ -29,7 +29,7 @@ use crate::outcome::Course;
 use crate::rng::Rng;
 use crate::service::node::Stop;
 use crate::service::plan::Plan;
-use crate::service::tenants::{self, Refused, SPREAD};
+use crate::service::tenants::{self, SPREAD};
 use crate::service::world::World;
 use crate::service::{ServiceOutcome, run_with_faults};
 
@@ -114,7 +114,6 @@ async fn live(world: &World, mut rng: Rng) -> Result<u64, Failure> {
     let mut lock = sensor("lock", ProtocolVersion::V311, &mut rng);
     let mut day = Day {
         tenant,
-        number,
         ledger: &ledger,
         consumers: Vec::new(),
         rng,
@@ -150,7 +149,6 @@ async fn live(world: &World, mut rng: Rng) -> Result<u64, Failure> {
 /// A tenant, and its consumers that have not been deleted.
 struct Day<'a> {
     tenant: Tenant<'a>,
-    number: contract::Tenant,
     ledger: &'a Ledger,
     consumers: Vec<Consumer<'a>>,
     rng: Rng,
@@ -213,7 +211,7 @@ impl<'a> Day<'a> {
             Mishap::IntegrationIsAdded => self.add_integration("added", 3).await,
             Mishap::IntegrationIsDeleted => {
                 self.consumers.retain(|consumer| consumer.name != "deleted");
-                let (id, former) = self.credential("deleted", only_connect()?)?;
+                let (id, former) = credential("deleted", only_connect()?)?;
                 self.tenant.push(&ChangeBody::CredentialRemoved {
                     id,
                     former: Some(former),
@@ -287,32 +285,18 @@ impl<'a> Day<'a> {
     }
 
     fn set_credential(&self, name: &str, policy: Policy, is_integration: bool) -> Outcome {
-        let (id, mut record) = self.credential(name, policy)?;
+        let (id, mut record) = credential(name, policy)?;
         record.integration = is_integration;
         self.tenant.push(&ChangeBody::Credential { id, record })
     }
+}
 
-    /// It has the secret of the tenant's first credential.
-    fn credential(
-        &self,
-        name: &str,
-        policy: Policy,
-    ) -> Result<(CredentialId, CredentialRecord), Failure> {
-        let first = tenants::credential(self.number).map_err(|Refused(why)| why)?;
-        let ChangeBody::Credential { record, .. } = first else {
-            return Err("the tenant has no credential".into());
-        };
-        let username = name.parse()?;
-        let id = CredentialId::new([1; 6], &username);
-        Ok((
-            id,
-            CredentialRecord {
-                username,
-                policy,
-                ..record
-            },
-        ))
-    }
+fn credential(name: &str, policy: Policy) -> Result<(CredentialId, CredentialRecord), Failure> {
+    let mut record = CredentialRecord::new(name.parse()?, policy);
+    record
+        .secrets
+        .push(tenants::stored_secret(&secret_of(name)));
+    Ok((CredentialId::new([1; 6], &record.username), record))
 }
 
 /// It allows only a topic that nobody uses.

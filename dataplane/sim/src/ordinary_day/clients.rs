@@ -3,7 +3,9 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
-use tessera_mqtt::{Ack, Message, MqttString, Packet, PacketId, Publish, Qos, TopicName};
+use tessera_mqtt::{Ack, Message, MqttString, Packet, PacketId, Password, Publish, Qos, TopicName};
+use tessera_tenancy::secret::RANDOM_LEN;
+use tessera_tenancy::{GeneratedSecret, SecretKind};
 use tokio::time::{sleep, timeout};
 
 use super::ledger::Ledger;
@@ -168,6 +170,7 @@ impl<'a> Consumer<'a> {
     async fn connect(&self, node: usize) -> Result<Device, Failure> {
         let connected = self.tenant.connect_with(node, &self.client, |connect| {
             store_for(connect, u32::MAX);
+            connect.password = Some(Password::new(secret_of(self.name).expose().to_owned()));
             let slug = connect
                 .username
                 .as_ref()
@@ -233,6 +236,15 @@ impl<'a> Consumer<'a> {
         )?;
         Ok(owed.len() as u64)
     }
+}
+
+/// That of the credential with this name.
+pub(super) fn secret_of(name: &str) -> GeneratedSecret {
+    let mut random = [0; RANDOM_LEN];
+    for (byte, letter) in random.iter_mut().zip(name.bytes().cycle()) {
+        *byte = letter;
+    }
+    GeneratedSecret::from_random(SecretKind::Device, random)
 }
 
 /// The next message, which is acknowledged. `None`: none comes, or the connection has ended.

@@ -181,16 +181,19 @@ pub(crate) fn record(tenant: Tenant) -> Result<TenantRecord, Refused> {
 
 /// The credential of its clients.
 pub(crate) fn credential(tenant: Tenant) -> Result<ChangeBody, Refused> {
-    let secret = secret(tenant);
-    let digest = server_key().digest(secret.expose().as_bytes());
     let mut record = CredentialRecord::new(USERNAME.parse()?, Policy::AllowAll);
-    record.secrets.push(CredentialSecret {
-        key_id: secret.key_id(),
-        digest,
-        scram: None,
-    });
+    record.secrets.push(stored_secret(&secret(tenant)));
     let id = CredentialId::from_bytes([number(tenant); 16]);
     Ok(ChangeBody::Credential { id, record })
+}
+
+/// A secret as a credential has it.
+pub(crate) fn stored_secret(secret: &GeneratedSecret) -> CredentialSecret {
+    CredentialSecret {
+        key_id: secret.key_id(),
+        digest: server_key().digest(secret.expose().as_bytes()),
+        scram: None,
+    }
 }
 
 /// The removal of that credential.

@@ -303,7 +303,10 @@ impl Fetch<'_> {
             match self.marks.get(&sequence) {
                 Some(Mark::Released) => {}
                 Some(Mark::Completed) => self.skip(sequence..sequence + 1),
-                None if reference.is_discarded() => self.skip(sequence..sequence + 1),
+                None if reference.is_discarded() => {
+                    self.skip(sequence..sequence + 1);
+                    self.fetched.discarded.push(sequence);
+                }
                 None => self.take(sequence, batch, reference)?,
             }
             self.fetched.next = sequence + 1;

@@ -252,6 +252,8 @@ pub struct Fetched {
     /// them for sent. So, if an earlier message is not acknowledged yet, mark these as
     /// [completed](crate::Inbox::completed).
     pub unsent: Vec<u64>,
+    /// Those among `skipped` that have [given way](crate::Queues::discard).
+    pub discarded: Vec<u64>,
     /// So many of the first requested sequence numbers had left the queue.
     pub dropped: u64,
     /// How many of `skipped` expired in the queue. The queue of an integration returns such messages instead.

@@ -53,6 +53,8 @@ impl Session {
             let counts = &self.tenant.counts;
             counts.add_to_backlog_drops(self.outbox.client(), unsent.len() as u64);
         }
+        unsent.extend(fetched.discarded.iter().map(|number| *number..number + 1));
+        unsent.sort_unstable_by_key(|numbers| numbers.start);
         let from = self.inbox.next_fetch;
         let unsent = once(from..from + fetched.dropped).chain(unsent);
         let integrations = state.inbox.integrations();

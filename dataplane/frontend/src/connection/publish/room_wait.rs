@@ -129,7 +129,11 @@ impl Serving {
     /// Does the connection's other work for this time. Requests of the REST API are among it, because the wait may last for days.
     async fn serve_for(&mut self, time: Duration) -> Result<(), End> {
         self.submit_batches();
+        // A client that dies meanwhile must get its will.
+        let is_heard = self.may_read_ahead() && self.holds_lease();
+        self.session.run_keep_alive(&self.state, is_heard);
         self.serve_until(sleep(time)).await?;
+        self.pause_keep_alive();
         self.complete_ready()?;
         if self.session.outbox.has_mail() {
             Box::pin(self.handle_mailbox_requests()).await?;

@@ -46,7 +46,6 @@ impl Serving {
                 biased;
                 done = &mut work => {
                     self.session.note_waiting();
-                    self.pause_keep_alive();
                     return Ok(done);
                 }
                 () = sleep_until_some(begins_at) => continue,
@@ -115,9 +114,6 @@ impl Serving {
     /// Waits for something to do. `None`: it is time for a PINGRESP, in case a PINGREQ is among what cannot be read.
     async fn wait_behind(&mut self) -> Result<Option<WakeCause>, End> {
         let may_read = self.may_read_ahead();
-        // A packet may wait for days, and a client that has died meanwhile must get its will.
-        self.session
-            .run_keep_alive(&self.state, may_read && self.holds_lease());
         let wake = if !self.is_blocked() {
             let (behind, keep_alive) = (self.session.behind(), self.link.inbound.keep_alive());
             let answer_at = behind.and_then(|behind| behind.blind_answer_at(keep_alive?));
@@ -131,7 +127,6 @@ impl Serving {
         } else {
             Ok(self.wait_for_lease().await)
         };
-        self.pause_keep_alive();
         wake.map(Some)
     }
 
@@ -144,7 +139,7 @@ impl Serving {
         }
     }
 
-    fn may_read_ahead(&self) -> bool {
+    pub(crate) fn may_read_ahead(&self) -> bool {
         let Some(packets) = self.session.behind().and_then(Behind::open_packets) else {
             return false;
         };

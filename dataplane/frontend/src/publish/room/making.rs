@@ -42,7 +42,9 @@ async fn search(
 ) -> Result<u64, SessionError> {
     let (mut queues, mut found) = (AllQueues::new(state, tenant), 0);
     while let Some(queue) = queues.next().await? {
-        if room.bytes_above_qos0() > 0 || above_own_limit(&room, &queue) > 0 {
+        let is_needed = room.bytes_above_qos0() > 0 || above_own_limit(&room, &queue) > 0;
+        // Dead letters outlive their expiry intervals.
+        if is_needed && !queue.name.has_dead_letters() {
             found += queues.discard(&queue, Unpromised::Expired).await?.messages;
         }
     }

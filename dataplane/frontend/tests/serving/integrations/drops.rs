@@ -13,12 +13,6 @@ use crate::client::message;
 use crate::clock::{TIMEOUT, unix_ms, until_next_check};
 use crate::harness::{purge, revoke};
 
-const OVERFLOWS: [QueueOverflow; 3] = [
-    QueueOverflow::DropOldest,
-    QueueOverflow::DropNewest,
-    QueueOverflow::RefusePublisher,
-];
-
 fn limit(harness: &Harness, (code, value): (LimitCode, u64), queue_overflow: QueueOverflow) {
     let settings = TenantSettings {
         queue_overflow,
@@ -38,81 +32,81 @@ async fn expect_numbers(consumer: &mut Device, numbers: Range<u32>) {
 }
 
 #[tokio::test(start_paused = true)]
-async fn a_full_backlog_drops_its_oldest_under_every_setting_and_the_count_survives_a_restart() {
-    for overflow in OVERFLOWS {
-        for filter in both_filters() {
-            let (harness, mut publisher) = start().await;
-            limit(&harness, (LimitCode::QueueMessages, 5), overflow);
-            leave_subscribed(&harness, &filter).await;
-            publish_numbers(&mut publisher, "t/a", 0..11).await;
-            let mut exact = harness.connected(&Hello::persistent(ACME, "exact")).await;
-            exact
-                .publish_message(message("t/a", "11", Qos::ExactlyOnce))
-                .await;
-            drop((publisher, exact));
+async fn a_full_backlog_drops_its_oldest_if_its_tenant_has_chosen_that_and_the_count_survives_a_restart()
+ {
+    let overflow = QueueOverflow::DropOldest;
+    for filter in both_filters() {
+        let (harness, mut publisher) = start().await;
+        limit(&harness, (LimitCode::QueueMessages, 5), overflow);
+        leave_subscribed(&harness, &filter).await;
+        publish_numbers(&mut publisher, "t/a", 0..11).await;
+        let mut exact = harness.connected(&Hello::persistent(ACME, "exact")).await;
+        exact
+            .publish_message(message("t/a", "11", Qos::ExactlyOnce))
+            .await;
+        drop((publisher, exact));
 
-            let harness = harness.reopen(|_folder| {}).await;
-            let full = backlog(&harness.frontend, ACME).await;
-            assert_eq!(
-                (full.messages, full.dropped),
-                (5, 7),
-                "{overflow:?} {filter}"
-            );
-            assert!(full.bytes > 0 && full.oldest_ms.is_some());
-            let mut consumer = harness.connected(&consumer(ACME, 0)).await;
-            expect_numbers(&mut consumer, 7..12).await;
-            let empty = Backlog {
-                dropped: 7,
-                acknowledged: 5,
-                ..Backlog::default()
-            };
-            assert_eq!(backlog_with(&harness.frontend, ACME, 0).await, empty);
-        }
+        let harness = harness.reopen(|_folder| {}).await;
+        let full = backlog(&harness.frontend, ACME).await;
+        assert_eq!(
+            (full.messages, full.dropped),
+            (5, 7),
+            "{overflow:?} {filter}"
+        );
+        assert!(full.bytes > 0 && full.oldest_ms.is_some());
+        let mut consumer = harness.connected(&consumer(ACME, 0)).await;
+        expect_numbers(&mut consumer, 7..12).await;
+        let empty = Backlog {
+            dropped: 7,
+            acknowledged: 5,
+            ..Backlog::default()
+        };
+        assert_eq!(backlog_with(&harness.frontend, ACME, 0).await, empty);
     }
 }
 
 #[tokio::test(start_paused = true)]
 async fn a_dropped_message_that_the_consumer_still_delivers_does_not_count() {
-    for overflow in OVERFLOWS {
-        let (harness, mut publisher) = start().await;
-        limit(&harness, (LimitCode::QueueMessages, 5), overflow);
-        let hello = Hello {
-            receive_maximum: 2,
-            ..consumer(ACME, 0)
-        };
-        let mut consumer = subscribed(&harness, &hello, "t/#").await;
-        publish_numbers(&mut publisher, "t/a", 0..2).await;
-        let held = [hold(&mut consumer).await, hold(&mut consumer).await];
-        publish_numbers(&mut publisher, "t/a", 2..20).await;
-        assert_eq!(backlog(&harness.frontend, ACME).await.dropped, 15);
-        for publish in held {
-            consumer
-                .send(&Packet::PubAck(Ack::new(publish.packet_id.unwrap())))
-                .await;
-        }
-        expect_numbers(&mut consumer, 15..20).await;
-        assert_eq!(backlog_with(&harness.frontend, ACME, 0).await.dropped, 13);
+    let overflow = QueueOverflow::DropOldest;
+    let (harness, mut publisher) = start().await;
+    limit(&harness, (LimitCode::QueueMessages, 5), overflow);
+    let hello = Hello {
+        receive_maximum: 2,
+        ..consumer(ACME, 0)
+    };
+    let mut consumer = subscribed(&harness, &hello, "t/#").await;
+    publish_numbers(&mut publisher, "t/a", 0..2).await;
+    let held = [hold(&mut consumer).await, hold(&mut consumer).await];
+    publish_numbers(&mut publisher, "t/a", 2..20).await;
+    assert_eq!(backlog(&harness.frontend, ACME).await.dropped, 15);
+    for publish in held {
+        consumer
+            .send(&Packet::PubAck(Ack::new(publish.packet_id.unwrap())))
+            .await;
     }
+    expect_numbers(&mut consumer, 15..20).await;
+    assert_eq!(backlog_with(&harness.frontend, ACME, 0).await.dropped, 13);
 }
 
 #[tokio::test(start_paused = true)]
-async fn a_backlog_leaves_storage_to_devices() {
+async fn a_full_backlog_leaves_devices_their_reserves() {
     let (harness, mut publisher) = start().await;
     limit(
         &harness,
         (LimitCode::SessionBytes, 4_000),
-        QueueOverflow::RefusePublisher,
+        QueueOverflow::Wait,
     );
     leave_subscribed(&harness, "t/#").await;
     subscribed(&harness, &Hello::persistent(ACME, "app"), "app")
         .await
         .farewell()
         .await;
-    publish_numbers(&mut publisher, "t/a", 0..60).await;
+    publisher
+        .publish_acknowledged("t/a", &"x".repeat(4_000))
+        .await;
+    publish_numbers(&mut publisher, "app", 0..30).await;
     let full = backlog(&harness.frontend, ACME).await;
-    assert!((1_800..=2_000).contains(&full.bytes), "{full:?}");
-    assert_eq!(full.messages + full.dropped, 60);
-    publish_numbers(&mut publisher, "app", 0..40).await;
+    assert_eq!((full.messages, full.dropped), (1, 0));
 }
 
 #[tokio::test(start_paused = true)]

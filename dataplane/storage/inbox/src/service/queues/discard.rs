@@ -138,7 +138,8 @@ impl Found {
         let returned = returned.filter(|queued| queued.left.is_some_and(|left| left.is_zero()));
         let mut sequences = Vec::from_iter(returned.map(|queued| queued.sequence));
         if fetched.expired > 0 {
-            sequences.extend(fetched.skipped.iter().cloned().flatten());
+            let skipped = fetched.skipped.iter().cloned().flatten();
+            sequences.extend(skipped.filter(|one| fetched.discarded.binary_search(one).is_err()));
             sequences.sort_unstable();
         }
         Self {
