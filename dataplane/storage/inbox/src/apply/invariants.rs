@@ -19,7 +19,7 @@ use crate::body::{decode_body, queued_len};
 use crate::event_log::keys::is_log_key;
 use crate::event_log::query::open_head;
 use crate::keys::{
-    BlockId, Row, SessionPrefix, is_shared, is_shared_queue_name, shared_queue_name,
+    BlockId, Row, SessionPrefix, integration_of, is_shared, is_shared_queue_name, shared_queue_name,
 };
 use crate::partition::TransferRow;
 use crate::registration::RegistrationRow;
@@ -189,7 +189,10 @@ impl Seen {
             }
         }
         let sessions = std::mem::take(&mut self.sessions);
-        for name in self.members.keys() {
+        // The queues of a deleted integration end before the subscriptions of its consumers are removed.
+        let is_deleted =
+            |name: &Vec<u8>| integration_of(name).is_some() && !self.managed.contains(name);
+        for name in self.members.keys().filter(|name| !is_deleted(name)) {
             assert_ne!(sessions[name].presence, Presence::Ended, "it has members");
         }
         let mut finders = BTreeSet::new();
