@@ -75,11 +75,11 @@ pub fn run_service_seed(seed: u64, course: Course, is_traced: bool) -> io::Resul
 fn run(seed: u64) -> io::Result<Result<u64, Violation>> {
     let mut rng = Rng::of_part(seed, 11);
     let mut plan = Plan::plain(seed, MEMBERS as u64);
+    plan.is_placed = true;
     // Such a cluster stays at the level of the release before.
     plan.raises_level_after = rng.chance(200).then_some(DAY_MAX);
     if rng.chance(300) {
         plan.topology.add_ephemeral(&mut rng);
-        plan.is_placed = true;
         for node in &mut plan.topology.0 {
             node.joins_after = None;
         }
@@ -131,15 +131,15 @@ async fn live(world: &World, mut rng: Rng) -> Result<u64, Failure> {
         Ok::<_, Failure>(())
     };
     tokio::try_join!(publishing, day.operate())?;
+    let mut owed = day
+        .consumer("dashboard", "state/#")?
+        .check_states(&ledger)
+        .await?;
 
     // The writer was checked when the message was acknowledged.
     new.send_readings(2).await?;
     tenant.set_policy(only_connect()?)?;
     day.drain().await;
-    let mut owed = day
-        .consumer("dashboard", "state/#")?
-        .check_states(&ledger)
-        .await?;
     for consumer in &day.consumers {
         owed += consumer.check(&ledger)?;
     }
