@@ -21,11 +21,13 @@ use bytes::Bytes;
 use tessera_dist::{NodeSession, Renewal};
 use tessera_inbox::Registration;
 use tessera_shard::ShardId;
-use tessera_tenancy::{NodeId, TenantId};
+use tessera_tenancy::{NodeId, PrincipalId, TenantId};
 
 use self::receive::deliver_batch;
 use crate::peers::{BatchKind, Request, Response, client_id};
 use crate::state::FrontendState;
+use crate::tenant::Tenant;
+use crate::tenant::leftovers::Heir;
 
 pub(crate) use catch_up::CatchUpError;
 pub(crate) use flush::FlushOutcome;
@@ -41,7 +43,7 @@ pub(crate) async fn handle(state: &Arc<FrontendState>, request: &[u8]) -> Bytes 
             Response::Unavailable
         }
     };
-    // A response has only numbers, flags and names: encoding it cannot fail.
+    // A response has only numbers, flags and bytes: encoding it cannot fail.
     postcard::to_vec(&response).unwrap_or_default().into()
 }
 
@@ -92,6 +94,17 @@ async fn respond(state: &Arc<FrontendState>, request: Request) -> Response {
                 Some(true) => Response::Unavailable,
                 Some(false) | None => Response::Done,
             }
+        }
+        Request::TakeLeftovers {
+            tenant,
+            client,
+            principal,
+            is_v5,
+        } => {
+            let principal = PrincipalId::from_bytes(principal);
+            let heir = Heir { principal, is_v5 };
+            let take = |tenant: &Tenant| tenant.leftovers.take_part(&client_id(&client)?, heir);
+            Response::Leftovers(state.tenants.read(tenant.into(), take).flatten())
         }
         Request::Reserved => Response::Unavailable,
         Request::Deliver(batch) => deliver_batch(state, batch, BatchKind::Plain).await,

@@ -9,6 +9,7 @@
 //!
 //! - `deliver` has the calls of publishers, `take` and `own_task` those of the connection's task, and `owner` those of the inbox.
 //! - `phase` opens, ends and closes a connection, and `end_reason` lists why the server ends one. `ids` names connections.
+//! - `successor` lets the client's next connection wait for the last packets of this one.
 //! - `wake` wakes the task, and `burst` defers that while a publisher has more messages. `signs` can be read without the lock.
 //! - `bounds` says how much may wait, and `held` keeps the messages that do not fit. `memory` counts what waits for the
 //!   tenant's limit, and `pace` limits how fast it is sent. `full` names the bound that has refused a message.
@@ -39,6 +40,7 @@ mod pace;
 mod phase;
 mod replay;
 mod signs;
+mod successor;
 mod take;
 mod traffic;
 mod wake;
@@ -135,7 +137,7 @@ struct Extras {
     memory: Memory,
     /// Set if the tenant limits what is sent to a connection.
     pace: Option<Pace>,
-    /// Told when the [`Phase`] changes. Set while somebody waits for that.
+    /// Told when the [`Phase`] changes, or a successor may go on. Set while somebody waits for that.
     closed: Option<Arc<Notify>>,
     /// Set while subscriptions may match more than the policy allows.
     filter: Option<Box<PolicyFilter>>,

@@ -9,6 +9,7 @@
 //! - `publisher_rights` checks whether the publisher of a stored message or will was purged, or may no longer publish it.
 //! - `eviction` drops messages of abandoned sessions when the tenant's storage is full.
 //! - `allowance` bounds how far a spread tenant can exceed its limits, and `backlogs` keeps its ordered groups in order.
+//! - `leftovers` keeps the waiting messages of a connection that was taken over, for the client's next one.
 //! - `response_locks` lets one HTTP request at a time take any message of a response topic.
 //! - `rng` picks a random member of a shared subscription.
 
@@ -18,6 +19,7 @@ pub(crate) mod connection_limits;
 pub(crate) mod deduplication;
 pub(crate) mod eviction;
 mod future_slot;
+pub(crate) mod leftovers;
 pub(crate) mod local;
 pub(crate) mod node_routes;
 pub(crate) mod publisher_rights;
@@ -41,7 +43,7 @@ use tessera_limits::TenantLimits;
 use tessera_mqtt::FilterSpec;
 use tessera_shard::{StepBudget, Walks};
 use tessera_tenancy::{
-    NodeId, PrincipalId, SharedSubscriptionStrategy, TenantId, WideSubscriptions,
+    LimitCode, NodeId, PrincipalId, SharedSubscriptionStrategy, TenantId, WideSubscriptions,
 };
 
 use crate::counts::{AllCounts, TenantCounts};
@@ -54,6 +56,7 @@ use crate::tenant::backlogs::Backlogs;
 use crate::tenant::connection_limits::ConnectionLimits;
 use crate::tenant::deduplication::DeliveredPublishes;
 use crate::tenant::eviction::Eviction;
+use crate::tenant::leftovers::OfferedLeftovers;
 use crate::tenant::local::LocalMembers;
 use crate::tenant::node_routes::NodeRoutes;
 use crate::tenant::response_locks::ResponseLocks;
@@ -62,6 +65,9 @@ use crate::tenant::rng::Rng;
 use crate::tenant::room::Room;
 use crate::tenant::store_batch::StoreBatch;
 use crate::tenant::store_future::DeliveryError;
+
+/// What the connections of one tenant may read ahead on one node, unless its limit `memory_bytes` is lower.
+const READ_AHEAD_BYTES_MAX: usize = 256 * 1024 * 1024;
 
 /// What this node keeps in memory for one tenant. It is freed with the tenant's last connection.
 #[derive(Debug)]
@@ -98,6 +104,7 @@ pub(crate) struct Tenant {
     pub(crate) publish_line: Line,
     /// What its connections have read behind packets that wait for a rate.
     pub(crate) read_ahead_bytes: Arc<AtomicUsize>,
+    pub(crate) leftovers: OfferedLeftovers,
     /// The batches that other nodes sent.
     pub(crate) received: ReceivedStreams,
     /// Messages that wait for other nodes.
@@ -118,6 +125,17 @@ impl Tenant {
     /// Whether integrations are connected here, and nobody else. A prepared tenant stays so for months.
     pub(crate) fn has_only_integrations(&self) -> bool {
         self.integration_connections.get() > 0 && self.limits.connections() == 0
+    }
+
+    /// The bound of [`read_ahead_bytes`](Self::read_ahead_bytes).
+    pub(crate) fn read_ahead_bytes_max(&self) -> usize {
+        let limit = self.limits.limit(LimitCode::MemoryBytes);
+        let limit = limit.and_then(|bytes| usize::try_from(bytes).ok());
+        limit.unwrap_or(usize::MAX).min(READ_AHEAD_BYTES_MAX)
+    }
+
+    pub(crate) fn has_room_to_read_ahead(&self) -> bool {
+        self.read_ahead_bytes.load(Ordering::Relaxed) < self.read_ahead_bytes_max()
     }
 
     /// Which member of a shared subscription is next.
@@ -259,6 +277,7 @@ impl Tenants {
             backlogs: Backlogs::default(),
             publish_line: Line::default(),
             read_ahead_bytes: Arc::default(),
+            leftovers: OfferedLeftovers::default(),
             received: ReceivedStreams::default(),
             peer_streams: Mutex::default(),
             dist: dist.clone(),

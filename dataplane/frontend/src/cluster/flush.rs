@@ -101,6 +101,10 @@ pub(super) async fn close_connection(
     client: &ClientId,
     registration: Registration,
 ) -> bool {
+    state
+        .inbox
+        .handle_arrived(tenant, client, registration)
+        .await;
     let former = state.inbox.close_connection(tenant, client, registration);
     let flushed = async {
         let Some(former) = former else {

@@ -166,6 +166,7 @@ async fn request_renewals(
         | Response::Delivering
         | Response::Figures(_)
         | Response::Gap
+        | Response::Leftovers(_)
         | Response::LastChange(_)
         | Response::Gone
         | Response::Unavailable => None,

@@ -1,6 +1,7 @@
 //! The end of a connection: the last packets to the client, the will, and what becomes of the session.
 
 mod detach;
+mod hand_over;
 mod report;
 mod waiting;
 
@@ -78,14 +79,18 @@ impl Closing {
         }
     }
 
-    /// Stores the accepted publishes, and gives up those that wait for a rate. A DISCONNECT behind these may change the end.
+    /// Stores the accepted publishes, and hands over or gives up those that wait for a rate. A DISCONNECT behind these may change the end.
     ///
     /// It waits until they are stored, so that they can be acknowledged. Otherwise the client would send all of them again when
     /// it is back, perhaps each time.
     async fn finish_publishes(&mut self) {
         self.serving.submit_batches();
         if self.serving.session.is_behind() {
+            Box::pin(self.hand_over_waiting()).await;
             Box::pin(self.discard_waiting()).await;
+        }
+        if !matches!(self.end, End::Client(_)) {
+            self.serving.session.outbox.note_settled();
         }
         match self.end {
             End::Client(_) | End::Lost | End::WriteTimeout => return,

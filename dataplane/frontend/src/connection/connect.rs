@@ -5,6 +5,7 @@
 mod admit;
 mod attach;
 mod forward;
+mod inherit;
 mod login;
 mod open;
 mod rate;

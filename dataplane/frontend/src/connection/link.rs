@@ -161,6 +161,13 @@ impl Link {
         }
     }
 
+    /// Whether a read may find bytes now, or the end of the stream.
+    pub(super) fn is_readable(&self) -> bool {
+        // A task that has used up its budget would be told that nothing is ready.
+        let ready = tokio::task::coop::unconstrained(self.stream.ready(Interest::READABLE));
+        ready.now_or_never().is_some()
+    }
+
     /// Whether the network says, without a read, that the client has closed the connection.
     pub(super) fn is_closed_by_client(&self) -> bool {
         let mut cx = Context::from_waker(Waker::noop());

@@ -41,6 +41,9 @@ impl Serving {
         }
         // Another connection may have taken the session over meanwhile.
         self.take_messages()?;
+        if self.session.is_behind() {
+            Box::pin(self.publish_inherited()).await?;
+        }
         // A client may send packets before it has the CONNACK (MQTT 5, 3.1.4).
         let mut may_have_packets = true;
         loop {
@@ -97,6 +100,9 @@ impl Serving {
 
     /// Waits for something to do.
     async fn wait(&mut self) -> Result<WakeCause, End> {
+        if self.session.outbox.has_successor() && !self.has_packets_to_handle() {
+            self.session.outbox.note_arrived_handled();
+        }
         let is_blocked = self.is_blocked();
         if !is_blocked && self.session.can_send_retained() {
             self.pause_keep_alive();
@@ -174,6 +180,13 @@ impl Serving {
             && !self.session.has_too_much_waiting()
             && !self.link.is_full()
             && self.session.pending_qos0 < PENDING_QOS0_MAX
+    }
+
+    /// Whether packets may have arrived that will be handled soon. Those of a client that takes no bytes will not.
+    #[cold]
+    fn has_packets_to_handle(&self) -> bool {
+        let are_left_unread = !self.may_handle_more() && !self.link.unread.is_empty();
+        !self.link.is_full() && (are_left_unread || self.link.is_readable())
     }
 
     /// Nothing is read for now, so the client's keep alive time must not run.

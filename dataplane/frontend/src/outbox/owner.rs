@@ -9,6 +9,10 @@ use tessera_session::{Delivery, Grant};
 use super::{EndReason, Outbox, Phase, WillPath};
 
 impl Owner for Outbox {
+    fn handle_arrived(&self) -> Pin<Box<dyn Future<Output = ()> + Send + '_>> {
+        Box::pin(self.until_arrived_are_handled())
+    }
+
     fn taken_over(&self) {
         self.end(EndReason::TakenOver);
     }

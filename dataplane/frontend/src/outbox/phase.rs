@@ -106,10 +106,15 @@ impl Outbox {
 
     /// Waits until the connection's task has come so far. Cancel safe.
     pub(super) async fn wait_for(&self, phase: Phase) {
+        self.wait_until(|state| state.phase >= phase).await;
+    }
+
+    /// Waits for something of which the connection's task [tells](super::Extras::closed). Cancel safe.
+    pub(super) async fn wait_until(&self, is_so: impl Fn(&State) -> bool) {
         loop {
             let changed = {
                 let mut state = self.state.lock();
-                if state.phase >= phase {
+                if is_so(&state) {
                     return;
                 }
                 // Made under the lock, so that no change is missed.

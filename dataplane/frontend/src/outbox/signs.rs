@@ -10,6 +10,10 @@ pub(super) enum Sign {
     /// It [is busy until it acknowledges](tessera_session::Outbound::is_busy_until_ack). Changed only under the lock, and
     /// set only once a publisher has asked.
     Busy = 2,
+    /// Its next connection waits until this one has handled what has arrived.
+    HasSuccessor = 4,
+    /// It handles nothing more, and no DISCONNECT of it is still to be stored.
+    Settled = 8,
 }
 
 /// The signs that are set. They share one byte, to keep the outbox small.

@@ -241,3 +241,16 @@ fn one_way_batches_have_the_bytes_of_level_5() {
     assert_bytes(&Request::DeliverAndConfirm(batch()), &fields("0b"));
     assert_bytes(&Response::Gap, &["09"]);
 }
+
+#[test]
+fn leftovers_have_these_bytes() {
+    let request = Request::TakeLeftovers {
+        tenant: TENANT.into(),
+        client: b"c".to_vec(),
+        principal: [0xee; 16],
+        is_v5: true,
+    };
+    assert_bytes(&request, &["0d", TENANT_BYTES, "0163", TENANT_BYTES, "01"]);
+    let part = Bytes::from_static(b"p");
+    assert_bytes(&Response::Leftovers(Some(part)), &["0a 01 0170"]);
+}

@@ -394,6 +394,7 @@ impl BatchSender {
                     | Response::Done
                     | Response::Unavailable
                     | Response::Figures(_)
+                    | Response::Leftovers(_)
                     | Response::LastChange(_),
                 )
                 | None => {

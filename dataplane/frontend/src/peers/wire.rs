@@ -54,6 +54,13 @@ pub(crate) enum Request {
     DeliverAndConfirm(Batch),
     /// Never sent. It keeps its number from a new request, which 0.5.0 would take for one of its own.
     Reserved,
+    /// After `Fence`: give up the next waiting messages of the connection that you have closed.
+    TakeLeftovers {
+        tenant: TenantBytes,
+        client: Vec<u8>,
+        principal: [u8; 16],
+        is_v5: bool,
+    },
 }
 
 impl Request {
@@ -76,6 +83,7 @@ impl Request {
             | Self::LastChange { .. }
             | Self::Figures { .. }
             | Self::Reserved
+            | Self::TakeLeftovers { .. }
             | Self::CheckUnlocked { .. } => Lane::Messages,
         }
     }
@@ -102,6 +110,8 @@ pub(crate) enum Response {
     Figures(NodeFigures),
     /// The batch was not delivered, because a one-way batch before it is missing.
     Gap,
+    /// Whole PUBLISH packets. `None`: there are no more.
+    Leftovers(Option<Bytes>),
 }
 
 /// What one node counts for a tenant. Messages and bytes count from the start of its process.

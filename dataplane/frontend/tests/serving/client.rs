@@ -166,6 +166,11 @@ impl Device {
         self.packets.send(packet).await.unwrap();
     }
 
+    /// Sends packets with one write.
+    pub(crate) async fn send_all(&mut self, packets: &[Packet]) {
+        self.packets.send_all(packets).await.unwrap();
+    }
+
     /// Sends CONNECT and returns whether it was accepted. The connection may be closed already.
     pub(crate) async fn try_hello(&mut self, hello: &Hello) -> bool {
         self.speak(hello.version);

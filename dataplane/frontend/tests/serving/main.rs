@@ -53,6 +53,7 @@ mod policies;
 mod presence;
 mod reauthorised;
 mod receivers;
+mod reconnects;
 mod refused;
 mod replay;
 mod restores;

@@ -9,13 +9,12 @@ use tessera_tenancy::{LimitCode, LimitValues, OverRate, TenantSettings};
 use tokio::time::{Instant, sleep, timeout};
 
 use crate::client::{Device, Hello, id, message, subscription};
-use crate::clock::until;
 use crate::harness::{ACME, Harness, free, free_but, set_tenant_with, tenant_id};
 use crate::large_messages::{LARGEST, MIB, picture, receives, with_payload};
 
 const SECOND: Duration = Duration::from_secs(1);
 
-fn rate(per_second: u64) -> LimitValues {
+pub(crate) fn rate(per_second: u64) -> LimitValues {
     free_but(LimitCode::PublishesPerSecond, per_second)
 }
 
@@ -58,7 +57,7 @@ async fn send(device: &mut Device, numbers: Range<u32>, bytes: usize) {
     }
 }
 
-async fn expect(dashboard: &mut Device, numbers: Range<u32>) {
+pub(crate) async fn expect(dashboard: &mut Device, numbers: Range<u32>) {
     for number in numbers {
         assert_eq!(dashboard.receive_payload().await.trim(), number.to_string());
     }
@@ -195,20 +194,55 @@ async fn a_backlog_outlasts_its_closed_connection_and_only_then_comes_the_will()
 }
 
 #[tokio::test(start_paused = true)]
-async fn what_waits_when_the_device_connects_again_is_counted() {
-    let unbounded = (rate(0), true);
-    let bounded = (rate(0).with(LimitCode::MemoryBytes, Some(1)), false);
-    for (limits, is_disconnect_read) in [unbounded, bounded] {
-        let (harness, mut dashboard) = start(limits).await;
+async fn the_next_connections_of_a_device_queue_behind_what_waits() {
+    for hello in Hello::of_every_kind(ACME, "logger") {
+        let (harness, mut dashboard) = start(rate(100)).await;
+        let began = Instant::now();
+        for lines in [0..600, 600..1_200, 1_200..1_300] {
+            let mut logger = harness.connected(&hello.watched()).await;
+            send(&mut logger, lines, 200).await;
+            disconnect(&mut logger).await;
+        }
+        assert!(began.elapsed() < SECOND);
+        expect(&mut dashboard, 0..1_300).await;
+        assert!(began.elapsed() > 10 * SECOND);
+        assert!(timeout(15 * SECOND, dashboard.next()).await.is_err());
+        assert_eq!(dropped(&harness), 0);
+    }
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_takeover_waits_for_no_message_of_qos_1_and_keeps_the_topics_of_aliases() {
+    let (harness, mut dashboard) = start(rate(0)).await;
+    let mut first = harness.connected(&gateway()).await;
+    let defines_alias_at_qos_1 = b"\x32\x0a\0\x01t\0\x01\x03\x23\0\x01a";
+    let uses_alias_at_qos_0 = b"\x30\x07\0\0\x03\x23\0\x01b";
+    first.publish("t", "waits", Qos::AtLeastOnce, 2).await;
+    first.send_bytes(defines_alias_at_qos_1).await;
+    first.send_bytes(uses_alias_at_qos_0).await;
+    let began = Instant::now();
+    let mut second = harness.connected(&gateway()).await;
+    assert!(began.elapsed() < SECOND / 2);
+    assert_eq!(first.ended_with().await, ReasonCode::SessionTakenOver);
+    expect_answered_ping(&mut second).await;
+    assert_eq!(dashboard.receive_payload().await, "left");
+    limit(&harness, rate(10));
+    assert_eq!(dashboard.receive_payload().await, "b");
+    dashboard.expect_nothing().await;
+}
+
+#[tokio::test(start_paused = true)]
+async fn what_the_next_connection_cannot_take_is_counted() {
+    let [other_version, ..] = Hello::of_every_kind(ACME, "gateway");
+    let no_memory = rate(0).with(LimitCode::MemoryBytes, Some(1));
+    for (limits, next, count) in [(rate(0), other_version, 300), (no_memory, gateway(), 299)] {
+        let (harness, _dashboard) = start(limits).await;
         let mut first = harness.connected(&gateway()).await;
         send(&mut first, 0..300, 1_000).await;
-        disconnect(&mut first).await;
         assert!(timeout(2 * SECOND, first.next()).await.is_err());
-        let _second = harness.connected(&gateway()).await;
-        until(|| dropped(&harness) == 300).await;
-        if is_disconnect_read {
-            assert!(timeout(5 * SECOND, dashboard.next()).await.is_err());
-        }
+        let _second = harness.connected(&next).await;
+        sleep(11 * SECOND).await;
+        assert_eq!(dropped(&harness), count);
     }
 }
 

@@ -103,6 +103,14 @@ impl Inbound {
         self.ack_queue.waiting_repeats().note_arrived(count);
     }
 
+    /// The message of a PUBLISH that this connection will not handle, with its whole topic. `None`: its topic alias is invalid.
+    pub fn resolve_alias(&mut self, publish: Publish) -> Option<Message> {
+        let (aliases, maximum) = (&mut self.aliases, self.limits.topic_alias_maximum);
+        publish
+            .into_message(|topic| aliases.resolve(topic, maximum))
+            .ok()
+    }
+
     /// Whether a PUBACK, PUBREC or PUBCOMP is still missing for an accepted message.
     pub fn owes_acknowledgements(&self) -> bool {
         self.state == State::Online && self.has_unanswered_publishes()

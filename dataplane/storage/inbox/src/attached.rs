@@ -4,7 +4,7 @@ use std::sync::Arc;
 
 use tessera_mqtt::{ClientId, PacketId};
 use tessera_store_base::{OwnerEpoch, SessionIncarnation};
-use tessera_tenancy::TenantId;
+use tessera_tenancy::{NodeId, TenantId};
 
 use crate::error::SessionError;
 use crate::event_log::LoggedConnection;
@@ -66,6 +66,8 @@ pub struct Attached {
     pub ended: Option<SessionEnd>,
     /// Another connection owned the session. It was told, and can change nothing any more.
     pub former: Option<FormerOwner>,
+    /// Another node had a connection of the client, and has closed it for this attach.
+    pub former_node: Option<NodeId>,
     /// The connection is in the event log: [log its end](crate::EventLogs::submit_disconnect) too.
     pub logged: Option<LoggedConnection>,
     /// `false`: [`Wills::earlier`](crate::Wills::earlier) would find none.

@@ -55,6 +55,12 @@ pub enum WillEnd {
 /// The connection that owns a session. Other tasks call it, also the thread that applies commands.
 /// So each method returns quickly: it sets a flag, writes to an outbox or wakes a task.
 pub trait Owner: Send + Sync {
+    /// The client is connecting again. Returns when this connection has handled the packets that have arrived, or after a
+    /// short time. A DISCONNECT among them must have dropped the will by then. Cancel safe.
+    fn handle_arrived(&self) -> Pin<Box<dyn Future<Output = ()> + Send + '_>> {
+        Box::pin(std::future::ready(()))
+    }
+
     /// Another connection has the session now. Close this one with reason 0x8E. It must not write
     /// or acknowledge anything of the session any more.
     fn taken_over(&self);

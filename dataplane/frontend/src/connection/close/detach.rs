@@ -94,7 +94,9 @@ impl Detaching {
                     FlushOutcome::ShuttingDown => return Ok(None),
                 }
             }
-            state.inbox.detach(&session, expiry, will).await
+            let detached = state.inbox.detach(&session, expiry, will).await;
+            outbox.note_settled();
+            detached
         }
     }
 

@@ -206,6 +206,7 @@ impl Connecting {
         let needs_flush = finish_previous(tenant, &attached).await;
         let mut session = Session::new(tenant, (device, scram), outbox, permit, &attached);
         session.needs_flush = needs_flush;
+        self.inherit(&mut session, &attached).await;
         let assigned = assigned.then(|| ClientId::clone(&client));
         self.begin(&mut session, attached, assigned);
         Ok(session)

@@ -24,7 +24,7 @@ impl Serving {
             Ok(true) => self.route_publish(received),
             Ok(false) => Ok(None),
             Err(end) => {
-                self.reporter().note_left_waiting(&received.publish);
+                self.leave_waiting(&received.publish, &end);
                 Err(end)
             }
         }

@@ -10,27 +10,23 @@
 
 use std::future::{pending, poll_fn};
 use std::pin::pin;
-use std::sync::Arc;
 use std::time::Duration;
 
 use bytes::{BufMut as _, BytesMut};
 use futures_util::FutureExt as _;
 use tessera_inbox::WillEnd;
 use tessera_mqtt::{Packet, ReasonCode};
-use tessera_tenancy::LimitCode;
 use tokio::io::{AsyncReadExt as _, Interest};
 use tokio::time::{Instant, sleep, sleep_until};
 
 use super::WakeCause;
 use crate::connection::publish::qos2::Qos2Steps;
 use crate::connection::session::waiting_packets::{Behind, READ_BYTES, WaitingPackets};
-use crate::connection::{End, Serving, Session};
+use crate::connection::{End, Serving, Session, Step};
 use crate::outbox::buffers;
 
 /// A connection reads ahead once it has been behind for this long. A shorter wait costs no memory, and keeps all answers in order.
 const READ_AHEAD_AFTER: Duration = Duration::from_secs(1);
-/// What the connections of one tenant may read ahead on one node, unless its limit `memory_bytes` is lower.
-const TENANT_BYTES_MAX: usize = 256 * 1024 * 1024;
 
 impl Serving {
     /// Serves the client until `work` is done. It must be called between two of the client's packets.
@@ -38,7 +34,10 @@ impl Serving {
         let mut work = pin!(work);
         loop {
             let begins_at = self.session.note_waiting();
-            if begins_at.is_some_and(|at| at <= Instant::now()) {
+            // A DISCONNECT behind the waiting packet has to be found before a takeover.
+            if begins_at
+                .is_some_and(|at| at <= Instant::now() || self.session.outbox.has_successor())
+            {
                 self.begin_reading_ahead().await?;
                 continue;
             }
@@ -55,6 +54,12 @@ impl Serving {
             self.exchange_in_turns().await?;
             self.turn_permit = None;
         }
+    }
+
+    /// Handles the messages that the client's former connection has left, and what arrives behind them meanwhile.
+    pub(super) async fn publish_inherited(&mut self) -> Result<(), End> {
+        self.sort_in_turns().await?;
+        self.run_steps(Box::new(Step::CatchUp)).await
     }
 
     /// All unread packets that may be handled now are handled. Gets more, or finds that the connection has caught up.
@@ -100,11 +105,7 @@ impl Serving {
     }
 
     async fn begin_reading_ahead(&mut self) -> Result<(), End> {
-        // Without a keep alive, a client pings to learn that its earlier packets were handled.
-        let may_pings_overtake = self.link.inbound.keep_alive().is_some();
-        let tenant_bytes = Arc::clone(&self.session.tenant.read_ahead_bytes);
-        let mut packets =
-            WaitingPackets::new(self.link.decoder.clone(), may_pings_overtake, tenant_bytes);
+        let mut packets = WaitingPackets::of(&self.link, &self.session.tenant);
         packets.push(std::mem::take(&mut self.link.unread));
         self.link.inbound.forget_waiting_repeats();
         self.session.behind_mut()?.packets = Some(packets);
@@ -114,6 +115,9 @@ impl Serving {
     /// Waits for something to do. `None`: it is time for a PINGRESP, in case a PINGREQ is among what cannot be read.
     async fn wait_behind(&mut self) -> Result<Option<WakeCause>, End> {
         let may_read = self.may_read_ahead();
+        if self.session.outbox.has_successor() && !(may_read && self.link.is_readable()) {
+            self.session.outbox.note_arrived_handled();
+        }
         let wake = if !self.is_blocked() {
             let (behind, keep_alive) = (self.session.behind(), self.link.inbound.keep_alive());
             let answer_at = behind.and_then(|behind| behind.blind_answer_at(keep_alive?));
@@ -143,9 +147,7 @@ impl Serving {
         let Some(packets) = self.session.behind().and_then(Behind::open_packets) else {
             return false;
         };
-        let limit = self.session.tenant.limits.limit(LimitCode::MemoryBytes);
-        let limit = limit.and_then(|bytes| usize::try_from(bytes).ok());
-        !self.link.is_full() && packets.has_room(limit.unwrap_or(usize::MAX).min(TENANT_BYTES_MAX))
+        !self.link.is_full() && packets.has_room(self.session.tenant.read_ahead_bytes_max())
     }
 
     fn answer_blindly(&mut self) -> Result<(), End> {

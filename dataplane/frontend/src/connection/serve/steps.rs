@@ -27,7 +27,7 @@ impl Serving {
             self.link.release_unread();
             if let Err(end) = self.exchange_in_turns().await {
                 if let Step::Pause { publish, .. } = &*step {
-                    self.reporter().note_left_waiting(&publish.publish);
+                    self.leave_waiting(&publish.publish, &end);
                 }
                 return Err(end);
             }

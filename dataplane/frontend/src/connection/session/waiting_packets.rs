@@ -9,10 +9,12 @@ use std::sync::atomic::{AtomicUsize, Ordering};
 use std::time::Duration;
 
 use bytes::{Buf as _, BytesMut};
-use tessera_mqtt::{Decoder, Packet, PacketType, packet_len};
+use tessera_mqtt::{Decoder, Message, Packet, PacketType, packet_len};
 use tokio::time::Instant;
 
+use crate::connection::Link;
 use crate::outbox::buffers;
+use crate::tenant::Tenant;
 
 /// What one connection may keep. It is several times what the network holds, so a client that writes its backlog and closes
 /// is read to its end. A PINGRESP would reset that connection, and the client's system would discard what it has not sent.
@@ -40,6 +42,8 @@ pub(crate) struct Behind {
     pub(crate) has_stream_ended: bool,
     /// The DISCONNECT among the waiting packets.
     pub(crate) disconnect: Option<Packet>,
+    /// The message of QoS 0 whose wait a takeover has ended. All waiting packets follow it.
+    pub(crate) interrupted: Option<Message>,
 }
 
 /// A queue of bytes that begins with a packet.
@@ -84,6 +88,7 @@ impl Behind {
             packets: None,
             has_stream_ended: false,
             disconnect: None,
+            interrupted: None,
         }
     }
 
@@ -106,6 +111,14 @@ impl Behind {
 }
 
 impl WaitingPackets {
+    /// An empty one for a connection.
+    pub(in crate::connection) fn of(link: &Link, tenant: &Tenant) -> Self {
+        // Without a keep alive, a client pings to learn that its earlier packets were handled.
+        let may_pings_overtake = link.inbound.keep_alive().is_some();
+        let tenant_bytes = Arc::clone(&tenant.read_ahead_bytes);
+        Self::new(link.decoder.clone(), may_pings_overtake, tenant_bytes)
+    }
+
     pub(crate) fn new(
         decoder: Decoder,
         may_pings_overtake: bool,

@@ -1,11 +1,14 @@
 //! Connections with the same client identifier on several nodes.
 
 use tessera_mqtt::{Ack, Packet, Publish, Qos, ReasonCode};
+use tessera_tenancy::TenantSettings;
 
 use super::nodes::{Cluster, NODES};
 use crate::client::{Hello, id, message};
 use crate::harness::{ACME, BETA, free, set_tenant_with};
 use crate::logins::{between_all_logins, set_issuer, token};
+use crate::reconnects::publish_and_leave;
+use crate::throttled::{expect, rate};
 
 #[tokio::test(start_paused = true)]
 async fn a_client_that_connects_elsewhere_is_taken_over_with_its_session() {
@@ -50,6 +53,25 @@ async fn a_connection_that_takes_over_on_any_node_gets_no_message_that_was_just_
         device = next;
     }
     cluster.stop().await;
+}
+
+#[tokio::test(start_paused = true)]
+async fn what_a_client_has_sent_before_it_moves_arrives_in_order_and_without_a_will() {
+    for limits in [rate(1_000_000), rate(300)] {
+        let cluster = Cluster::start().await;
+        cluster.change(&set_tenant_with(ACME, limits, TenantSettings::default()));
+        let mut dashboard = cluster.connected(3, &Hello::new(ACME, "dashboard")).await;
+        dashboard.subscribe("#", Qos::AtMostOnce).await;
+        let hello = Hello::new(ACME, "logger").watched();
+        for node in [1, 2, 3, 1] {
+            publish_and_leave(cluster.connected(node, &hello).await, 600).await;
+        }
+        for _ in 0..4 {
+            expect(&mut dashboard, 0..600).await;
+        }
+        dashboard.expect_nothing().await;
+        cluster.stop().await;
+    }
 }
 
 #[tokio::test(start_paused = true)]

@@ -6,7 +6,7 @@ use std::sync::atomic::Ordering;
 
 use tessera_shard::{Freshness, ReadError, Rows};
 use tessera_store_base::{OwnerEpoch, SessionIncarnation};
-use tessera_tenancy::{PrincipalId, is_http_client};
+use tessera_tenancy::{NodeId, PrincipalId, is_http_client};
 use tokio::time::Instant;
 
 use super::Inbox;
@@ -43,6 +43,8 @@ struct Stored {
     logged: Option<LoggedConnection>,
     /// The attach has ended another connection of the client.
     took_over: bool,
+    /// The node that has closed that connection, if it is another one.
+    former_node: Option<NodeId>,
     /// The shard has neither a session nor a will of the client, so it was not asked.
     is_unknown: bool,
 }
@@ -85,6 +87,8 @@ impl Inbox {
         let key = SessionKey::new(request.tenant, &request.client);
         let _lock = self.inner.client_locks.lock(&key).await?;
         self.check_principal(request)?;
+        self.handle_arrived(request.tenant, &request.client, Registration(u64::MAX))
+            .await;
         self.fence_before_attach(request.tenant).await?;
         let mut abandoned = Abandoned {
             inbox: self,
@@ -218,6 +222,7 @@ impl Inbox {
             Box::pin(self.inner.figures.until_recent(tenant)).await;
         }
         let deadline = Instant::now() + CLOSE_TIMEOUT;
+        let mut former_node = None;
         loop {
             self.submit_unstored_acks(tenant, attach.client);
             let command = self.bounded(partition, self.attach_command(attach, request));
@@ -251,7 +256,8 @@ impl Inbox {
                 } => {
                     let number = Registration(registration);
                     let fencing = self.close_former(request, owner, number, deadline);
-                    attach.takes_over |= fencing.await?;
+                    former_node = fencing.await?.then_some(owner.node);
+                    attach.takes_over |= former_node.is_some();
                     attach.closed = Some(registration);
                     continue;
                 }
@@ -278,6 +284,7 @@ impl Inbox {
                 registration: registration.map(Registration),
                 logged,
                 took_over: attach.takes_over,
+                former_node,
                 is_unknown: false,
             });
         }
@@ -383,6 +390,7 @@ impl Inbox {
             session_present: false,
             ended: stored.ended,
             former: None,
+            former_node: stored.former_node,
             logged: stored.logged,
             may_have_earlier_wills: !stored.is_unknown,
             received_qos2: Vec::new(),
@@ -441,6 +449,7 @@ fn attached_stored(
         session_present,
         ended: stored.ended,
         former: None,
+        former_node: stored.former_node,
         logged: stored.logged,
         may_have_earlier_wills: !stored.is_unknown,
         received_qos2: Vec::new(),

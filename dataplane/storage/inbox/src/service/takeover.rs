@@ -106,6 +106,15 @@ impl Inbox {
         self.inner.nodes.as_ref().map(|nodes| nodes.own(tenant))
     }
 
+    /// Lets the client's connection here [handle what has arrived](crate::Owner::handle_arrived), if it has this registration
+    /// or an earlier one. Call it before that connection is taken over.
+    pub async fn handle_arrived(&self, tenant: TenantId, client: &ClientId, up_to: Registration) {
+        let key = SessionKey::new(tenant, client);
+        if let Some(owner) = self.inner.owners.owner_up_to(&key, up_to) {
+            owner.handle_arrived().await;
+        }
+    }
+
     /// The client has attached to another node: closes its connection here, if it has this
     /// registration or an earlier one. When this returns, the connection writes and acknowledges
     /// nothing. This also works if the client is still attaching here. The connection then detaches
