@@ -165,6 +165,12 @@ impl Shares {
         self.of_tenant[rate as usize].is_low(now)
     }
 
+    /// Whether another node has used more than half of its burst.
+    pub(crate) fn is_low_elsewhere(&mut self, rate: TenantRate, now: Instant) -> bool {
+        self.forget_silent(now);
+        self.demands_of_others(rate).any(|other| other.wants_more)
+    }
+
     /// Whether all bursts of the tenant are whole.
     pub(crate) fn owes_nothing(&self, now: Instant) -> bool {
         self.of_tenant.iter().all(|meter| meter.debt(now).is_zero())

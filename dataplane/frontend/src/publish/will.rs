@@ -4,18 +4,21 @@
 //! tenants at a time. The inbox forgets a will only after all receivers have it. If the process dies before that, the will
 //! is published again with the same number, and receivers that have it skip it (protocols/messages.md, Wills).
 
+mod rush;
+
 use std::collections::{BTreeSet, VecDeque};
 use std::sync::Arc;
 use std::time::Duration;
 
+use futures_util::StreamExt as _;
 use futures_util::stream::FuturesUnordered;
-use futures_util::{FutureExt as _, StreamExt as _};
 use tessera_config::MessageWriter;
 use tessera_inbox::{DueWill, SessionError, SessionRef};
 use tessera_mqtt::Qos;
 use tessera_shard::ReadError;
 use tessera_tenancy::{CredentialId, TenantId, TenantStatus};
 
+use self::rush::{Rush, Rushes};
 use crate::clock::expiry_of;
 use crate::publish::room::holds_up_own_messages;
 use crate::publish::route::{
@@ -61,7 +64,7 @@ pub(crate) enum WillError {
     UnknownTenant,
     #[error("a will has not reached all receivers: {0}")]
     Deliver(#[from] DeliveryError),
-    #[error("a published will was not removed: {0}")]
+    #[error("a will was not removed: {0}")]
     Forget(#[from] SessionError),
 }
 
@@ -70,14 +73,17 @@ pub(crate) async fn publish_due(state: Arc<FrontendState>) {
     let (mut waiting, mut turns) = (VecDeque::new(), FuturesUnordered::new());
     // The tenants that wait or have their turn. At the end of its last turn, a tenant looks for further wills itself.
     let mut taken = BTreeSet::new();
+    let mut rushes = Rushes::default();
     loop {
         let now_ms = state.environment.now_ms();
+        rushes.sweep(now_ms);
         let due = state.inbox.wills().take_tenants(now_ms);
         waiting.extend(due.into_iter().filter(|tenant| taken.insert(*tenant)));
         while turns.len() < TENANTS_AT_ONCE
             && let Some(tenant) = waiting.pop_front()
         {
-            turns.push(turn(&state, tenant).map(move |outcome| (tenant, outcome)));
+            let (state, mut rush) = (&state, rushes.take(&state, tenant, now_ms));
+            turns.push(async move { (tenant, turn(state, tenant, rush.as_mut()).await, rush) });
         }
         let wait = state.inbox.wills().next_due().map_or(WAIT_MAX, |due_ms| {
             Duration::from_millis(due_ms.saturating_sub(now_ms)).min(WAIT_MAX)
@@ -85,10 +91,13 @@ pub(crate) async fn publish_due(state: Arc<FrontendState>) {
         tokio::select! {
             biased;
             () = state.shutdown.cancelled() => return,
-            Some((tenant, outcome)) = turns.next() => match outcome {
-                TurnOutcome::More => waiting.push_back(tenant),
-                TurnOutcome::Done => { taken.remove(&tenant); }
-            },
+            Some((tenant, outcome, rush)) = turns.next() => {
+                rushes.keep(tenant, rush);
+                match outcome {
+                    TurnOutcome::More => waiting.push_back(tenant),
+                    TurnOutcome::Done => { taken.remove(&tenant); }
+                }
+            }
             () = tokio::time::sleep(wait) => {}
             () = state.inbox.wills().next_due_changed() => {}
         }
@@ -101,11 +110,16 @@ enum TurnOutcome {
     Done,
 }
 
-async fn turn(state: &Arc<FrontendState>, tenant: TenantId) -> TurnOutcome {
+async fn turn(
+    state: &Arc<FrontendState>,
+    tenant: TenantId,
+    mut rush: Option<&mut Rush>,
+) -> TurnOutcome {
     let now_ms = state.environment.now_ms();
     let wills = state.inbox.wills();
-    let wills = wills.due(tenant, now_ms, WILLS_PER_TURN).await;
-    let wills = match wills {
+    let from = rush.as_deref().map(Rush::position).unwrap_or_default();
+    let wills = wills.due_from(tenant, &from, now_ms, WILLS_PER_TURN).await;
+    let mut wills = match wills {
         Ok(wills) => wills,
         Err(error) => {
             tracing::warn!(%tenant, %error, "wills not read");
@@ -114,11 +128,20 @@ async fn turn(state: &Arc<FrontendState>, tenant: TenantId) -> TurnOutcome {
         }
     };
     let is_full = wills.len() >= WILLS_PER_TURN;
+    let next = wills.last().filter(|_| is_full).map(DueWill::next_position);
+    if let Some(rush) = &mut rush {
+        wills.retain(|will| !rush.postpones(will, now_ms));
+    }
     let published: FuturesUnordered<_> =
         wills.into_iter().map(|will| publish(state, will)).collect();
     let errors = published.filter_map(|outcome| std::future::ready(outcome.err()));
     let errors: Vec<_> = errors.collect().await;
+    if let Some(rush) = rush.as_mut().filter(|_| errors.is_empty()) {
+        rush.note_searched(next, now_ms);
+    }
     if is_full && errors.is_empty() {
+        // A turn that only postpones has waited for nothing.
+        tokio::task::yield_now().await;
         return TurnOutcome::More;
     }
     for error in &errors {
@@ -135,6 +158,10 @@ async fn turn(state: &Arc<FrontendState>, tenant: TenantId) -> TurnOutcome {
     let pause_ms = errors
         .iter()
         .map(|error| pause_ms_after(state, tenant, error))
+        .chain(
+            rush.filter(|rush| rush.has_postponed())
+                .map(|_| RETRY_PAUSE_MS),
+        )
         .min();
     check_again(
         state,
@@ -177,6 +204,10 @@ pub(crate) async fn publish_earlier(
     session: &SessionRef,
 ) -> Result<(), WillError> {
     for will in state.inbox.wills().earlier(session).await? {
+        // The attach cancels such a will only before it is due, but a rush may have postponed it.
+        if will.is_in_grace {
+            state.inbox.wills().cancel(&will).await?;
+        }
         publish(state, will).await?;
     }
     Ok(())

@@ -19,6 +19,7 @@ mod presence;
 mod refusals;
 mod response_locks;
 mod routing;
+mod rush;
 mod spread;
 mod stored;
 mod system_topics;

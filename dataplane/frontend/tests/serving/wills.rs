@@ -5,11 +5,13 @@ use tessera_mqtt::{
     Disconnect, ForwardedProperties, ForwardedProperty, Packet, PayloadFormat, ProtocolVersion,
     Publish, Qos, ReasonCode, SubscriptionOptions, Will,
 };
-use tessera_tenancy::{LimitValues, Policy};
+use tessera_tenancy::{LimitCode, LimitValues, Policy, TenantSettings};
+use tokio::time::Instant;
 
 use crate::client::{Device, Hello, message, overlapping_filters};
 use crate::harness::{
-    ACME, BETA, Harness, WIDE, credential, free, revoke, set_tenant, suspend, tenant_id,
+    ACME, BETA, Harness, WIDE, credential, free, free_but, revoke, set_tenant, set_tenant_with,
+    suspend, tenant_id,
 };
 
 const QOS0: Qos = Qos::AtMostOnce;
@@ -253,6 +255,36 @@ async fn a_restart_publishes_the_wills_of_those_who_do_not_come_back() {
     assert_eq!(payload(&watcher.receive().await), b"lost");
     watcher.expect_nothing().await;
     back.farewell().await;
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_rush_that_never_ends_postpones_a_will_for_five_minutes() {
+    let harness = Harness::start().await;
+    let _lost = with_will(
+        &harness,
+        &Hello::new(ACME, "lost"),
+        will("lost", QOS1, false, 0),
+    )
+    .await;
+    harness.frontend.shed_connections(0, 1);
+    let began = Instant::now();
+    let silent = Hello {
+        keep_alive: 0,
+        ..Hello::new(ACME, "watcher")
+    };
+    let mut watcher = harness.connected(&silent).await;
+    watcher.subscribe("gone/#", QOS1).await;
+    let limits = free_but(LimitCode::ConnectsPerSecond, 2);
+    harness.change(set_tenant_with(ACME, limits, TenantSettings::default()));
+    while began.elapsed().as_secs() < 300 {
+        harness.connected(&Hello::new(ACME, "restless")).await;
+    }
+    watcher.expect_nothing().await;
+    while began.elapsed().as_secs() < 308 {
+        harness.connected(&Hello::new(ACME, "restless")).await;
+    }
+    watcher.send(&Packet::PingReq).await;
+    assert_eq!(payload(&watcher.receive().await), b"lost");
 }
 
 #[tokio::test(start_paused = true)]

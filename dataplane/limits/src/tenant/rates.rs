@@ -257,6 +257,15 @@ impl TenantLimits {
         self.terms.load().has_shared_rates() && !self.rates().shares.lock().is_tenant_low(rate, now)
     }
 
+    /// Whether some node has used more than half of its burst, so that work may be waiting there for this rate.
+    pub fn is_contended(&self, rate: TenantRate, now: Instant) -> bool {
+        self.limit(rate.code()).is_some()
+            && self.rates.get().is_some_and(|rates| {
+                rates.each[rate as usize].meter.is_low(now)
+                    || rates.shares.lock().is_low_elsewhere(rate, now)
+            })
+    }
+
     fn admit_with_client_rates(
         &self,
         terms: &Terms,

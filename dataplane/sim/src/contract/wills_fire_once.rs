@@ -105,7 +105,12 @@ impl Expected {
         let due = ended_last.map(|last| last.plus(delay).max(grace_ends));
         let has_grace = grace_ends > Micros(0) && analysis.rules.will_grace > Micros(0);
         let may_be_resumed = (delay > Micros(0) && !is_clean) || has_grace;
-        let returned_in_time = |due: &Micros| may_be_resumed && next_at <= due.plus(slack);
+        // After its grace, a return still cancels a will until it is published.
+        let late = match has_grace {
+            true => analysis.rules.will_late.max(slack),
+            false => slack,
+        };
+        let returned_in_time = |due: &Micros| may_be_resumed && next_at <= due.plus(late);
         Self {
             is_discarded,
             ended_first,

@@ -48,6 +48,7 @@ use crate::notice::leave_notices;
 use crate::owners::Owners;
 use crate::partition::is_foreign;
 use crate::reply::Reply;
+use crate::returns::Returns;
 use crate::shared_members::SharedMembers;
 use crate::wake::{nodes_to_wake, wake_all, wake_readers};
 
@@ -69,6 +70,7 @@ pub(crate) struct Machine {
     are_partitions_remote: bool,
     asserts_invariants: bool,
     incidents: Arc<Incidents>,
+    returns: Arc<Returns>,
     pending: Mutex<Pending>,
 }
 
@@ -107,6 +109,8 @@ pub(crate) struct Effects {
     pub(crate) due_ms: Option<u64>,
     /// When the first will is due of those that now wait.
     pub(crate) will_due_ms: Option<u64>,
+    /// Whether a client with a will has returned whose connection the server had ended.
+    pub(crate) has_returned: bool,
     /// Whether a session has ended and still has rows.
     pub(crate) has_ended: bool,
     /// Whether the event log, or the cursor of one of its readers, has changed.
@@ -134,6 +138,7 @@ impl Machine {
             are_partitions_remote: false,
             asserts_invariants: false,
             incidents: Arc::default(),
+            returns: Arc::default(),
             pending: Mutex::default(),
         }
     }
@@ -152,6 +157,10 @@ impl Machine {
         Self { incidents, ..self }
     }
 
+    pub(crate) fn counting_in(self, returns: Arc<Returns>) -> Self {
+        Self { returns, ..self }
+    }
+
     fn note(&self, tenant: TenantId, at_ms: u64, effects: Effects) {
         if !effects.incidents.is_empty() {
             self.incidents.add(tenant, at_ms, effects.incidents);
@@ -161,6 +170,9 @@ impl Machine {
         }
         if let Some(due_ms) = effects.will_due_ms {
             note_first(&mut self.pending.lock().wills_due, tenant, due_ms);
+        }
+        if effects.has_returned {
+            self.returns.add(tenant, at_ms);
         }
         if effects.has_ended {
             self.pending.lock().ended.insert(tenant);

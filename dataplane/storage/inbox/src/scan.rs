@@ -19,7 +19,7 @@ use crate::partition::Review;
 use crate::query::expiry_clock;
 use crate::rows::{EndedRow, TenantRow};
 use crate::session::EndedSession;
-use crate::will::{ArmedWill, DueWill, WillNumber, WillRow, WillState};
+use crate::will::{ArmedWill, DueWill, WillNumber, WillPosition, WillRow, WillState};
 
 /// When the first session of a tenant ends, its first large payload can be removed, or its first review is due.
 pub(crate) fn first_due(rows: &dyn Rows, tenant: TenantId) -> Result<Option<u64>, RowError> {
@@ -196,13 +196,19 @@ fn first_filters(
 pub(crate) fn due_wills(
     rows: &dyn Rows,
     tenant: TenantId,
+    from: &WillPosition,
     now_ms: u64,
     max: usize,
 ) -> Result<Vec<DueWill>, RowError> {
     if is_being_replaced(rows, tenant)? {
         return Ok(Vec::new());
     }
-    let (from, until) = wills_due_until(tenant, now_ms);
+    let first = Row::WillDue {
+        due_ms: from.due_ms.min(now_ms),
+        client: &from.client,
+        number: from.number,
+    };
+    let (from, (_, until)) = (first.key(tenant), wills_due_until(tenant, now_ms));
     let mut found = Vec::new();
     rows.scan(&from, &until, &mut |key, _| {
         if found.len() >= max {
@@ -294,6 +300,8 @@ fn due_will(
         number: WillNumber(number),
         message: body.message,
         writer: body.writer,
+        due_ms: row.state.due_ms().ok_or(DAMAGED)?,
+        is_in_grace: row.state.is_in_grace(),
         is_cancellable,
     })
 }

@@ -56,6 +56,7 @@ use crate::owners::{Owners, SessionKey};
 use crate::query;
 use crate::registration::{Nodes, Registration};
 use crate::reply::Reply;
+use crate::returns::Returns;
 use crate::rows::SessionRow;
 use crate::session::{LiveGrant, TenantFigures};
 use crate::shared_members::SharedMembers;
@@ -119,6 +120,7 @@ struct Inner {
     due: Arc<DueTenants>,
     /// Tenants with wills that wait for their time.
     wills_due: Arc<DueTenants>,
+    returns: Arc<Returns>,
     /// Tenants with ended sessions that still have rows.
     ended: Arc<DueTenants>,
     /// Tenants whose event logs may need work.
@@ -191,6 +193,7 @@ impl Inbox {
             unreported: Unreported::new(Arc::clone(&memory.full_scan_due)),
             due: memory.due,
             wills_due: memory.wills_due,
+            returns: memory.returns,
             ended: memory.ended,
             logs_due: memory.logs_due,
             integrations_due: DueTenants::default(),
@@ -567,6 +570,7 @@ struct Memory {
     shared_members: Arc<SharedMembers>,
     due: Arc<DueTenants>,
     wills_due: Arc<DueTenants>,
+    returns: Arc<Returns>,
     ended: Arc<DueTenants>,
     logs_due: Arc<DueTenants>,
     full_scan_due: Arc<AtomicBool>,
@@ -583,6 +587,7 @@ impl Memory {
         let dues = [&self.due, &self.wills_due, &self.ended, &self.logs_due].map(Arc::clone);
         let full_scan_due = Arc::clone(&self.full_scan_due);
         let incidents = Arc::clone(&self.incidents);
+        let returns = Arc::clone(&self.returns);
         let asserts_invariants = engine.asserts_invariants();
         move |_shard| {
             Machine::new(
@@ -594,6 +599,7 @@ impl Memory {
             .with_remote_partitions(are_partitions_remote)
             .asserting_invariants(asserts_invariants)
             .reporting_to(Arc::clone(&incidents))
+            .counting_in(Arc::clone(&returns))
         }
     }
 }

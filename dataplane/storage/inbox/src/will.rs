@@ -66,10 +66,41 @@ pub struct DueWill {
     pub message: Message,
     /// Who wrote it. The policy is checked again when the will is published.
     pub writer: PrincipalId,
+    /// When it became due, in Unix milliseconds.
+    pub due_ms: u64,
+    /// The server has ended its connection, and nobody has claimed it. So it can still be [cancelled](crate::Wills::cancel).
+    pub is_in_grace: bool,
     pub(crate) is_cancellable: bool,
 }
 
+/// A place in the order in which a tenant's wills are due. The default is before all of them.
+#[derive(Debug, Clone, Default)]
+pub struct WillPosition {
+    pub(crate) due_ms: u64,
+    pub(crate) client: Vec<u8>,
+    pub(crate) number: u64,
+}
+
+impl WillPosition {
+    /// Before the wills that are due at this time.
+    pub fn before(due_ms: u64) -> Self {
+        Self {
+            due_ms,
+            ..Self::default()
+        }
+    }
+}
+
 impl DueWill {
+    /// The place right behind it.
+    pub fn next_position(&self) -> WillPosition {
+        WillPosition {
+            due_ms: self.due_ms,
+            client: self.client.as_bytes().to_vec(),
+            number: self.number.0 + 1,
+        }
+    }
+
     /// Identifies this publish. If the process dies after publishing and before the will is
     /// removed, the will is published again: then each queue still stores it once. After it is
     /// removed, no queue stores it.
@@ -98,6 +129,10 @@ pub(crate) enum WillState {
 }
 
 impl WillState {
+    pub(crate) const fn is_in_grace(self) -> bool {
+        matches!(self, Self::Grace { .. })
+    }
+
     /// When it will be published.
     pub(crate) const fn due_ms(self) -> Option<u64> {
         match self {

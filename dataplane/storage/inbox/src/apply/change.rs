@@ -341,6 +341,11 @@ impl<'a> Change<'a> {
         self.effects.has_changed_log = true;
     }
 
+    /// A client with a will has returned whose connection the server had ended.
+    pub(super) const fn note_returned(&mut self) {
+        self.effects.has_returned = true;
+    }
+
     /// A will is due at this time.
     pub(super) fn note_will_due(&mut self, due_ms: u64) {
         let first = self.effects.will_due_ms.unwrap_or(due_ms);

@@ -41,6 +41,9 @@ pub(super) fn decide_earlier_wills(
             WillState::Waiting { due_ms } => is_waited_for && due_ms > back_ms,
             WillState::Grace { due_ms } => due_ms > back_ms,
         };
+        if row.state.is_in_grace() || (row.state == WillState::Armed && !attach.takes_over) {
+            change.note_returned();
+        }
         if is_cancelled {
             remove(change, client, number, &row)?;
         } else {

@@ -12,7 +12,8 @@ use crate::error::SessionError;
 use crate::lookup::Lookup;
 use crate::reply::Reply;
 use crate::scan::{armed_will, due_wills, earlier_wills, first_will_due};
-use crate::will::{ArmedWill, DueWill};
+use crate::session::WillEnd;
+use crate::will::{ArmedWill, DueWill, WillPosition};
 
 /// The stored wills of clients. See [`Inbox::wills`].
 #[derive(Debug, Clone, Copy)]
@@ -62,6 +63,18 @@ impl Wills<'_> {
         now_ms: u64,
         max: usize,
     ) -> Result<Vec<DueWill>, ReadError> {
+        self.due_from(tenant, &WillPosition::default(), now_ms, max)
+            .await
+    }
+
+    /// The same, without those before a position.
+    pub async fn due_from(
+        self,
+        tenant: TenantId,
+        from: &WillPosition,
+        now_ms: u64,
+        max: usize,
+    ) -> Result<Vec<DueWill>, ReadError> {
         let shard = self.inbox.shard(tenant);
         if self.inbox.inner.nodes.is_some() {
             shard.read_linearizable(|_rows| Ok(())).await?;
@@ -69,7 +82,7 @@ impl Wills<'_> {
         if !self.inbox.leads(&shard) {
             return Ok(Vec::new());
         }
-        shard.read(|rows| due_wills(rows, tenant, now_ms, max))
+        shard.read(|rows| due_wills(rows, tenant, from, now_ms, max))
     }
 
     /// Wills of the client's earlier connections that still have to be published. They are due: the
@@ -122,6 +135,24 @@ impl Wills<'_> {
             return Ok(false);
         }
         done(&reply).map(|()| true)
+    }
+
+    /// Whether many of the tenant's clients are returning whose connections the server has ended, as far as the replicas of this node show.
+    pub fn are_many_returning(self, tenant: TenantId, now_ms: u64) -> bool {
+        self.inbox.inner.returns.is_rush(tenant, now_ms)
+    }
+
+    /// Removes a will that [is in its grace](DueWill::is_in_grace), unless somebody has claimed it meanwhile. A later
+    /// [`claim`](Self::claim) tells which of the two has happened.
+    pub async fn cancel(self, will: &DueWill) -> Result<(), SessionError> {
+        let client = will.client.as_bytes();
+        let command = Command::EndWill {
+            client,
+            number: will.number.0,
+            end: WillEnd::Dropped,
+        };
+        let partition = will.tenant.partition_of(client);
+        self.inbox.propose(partition, command).await.map(drop)
     }
 
     /// Removes a will: every receiver has it, or the policy does not allow it.

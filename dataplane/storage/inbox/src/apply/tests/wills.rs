@@ -5,6 +5,7 @@ use crate::bounds::{WILL_GRACE_MS, WILLS_MAX};
 use crate::command::NewWill;
 use crate::scan::{due_wills, first_will_due};
 use crate::will::DueWill;
+use crate::will::WillPosition;
 
 /// A session that is stored for ten seconds, or none.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -96,7 +97,14 @@ impl World {
     }
 
     fn due(&self) -> Vec<DueWill> {
-        due_wills(&self.rows, tenant(ACME), self.time_ms, 100).unwrap()
+        due_wills(
+            &self.rows,
+            tenant(ACME),
+            &WillPosition::default(),
+            self.time_ms,
+            100,
+        )
+        .unwrap()
     }
 
     fn due_payloads(&self) -> Vec<String> {
@@ -457,9 +465,15 @@ fn a_will_of_one_tenant_is_not_anothers() {
     world.leave("c", outcome, number, WillEnd::Published);
     assert_eq!(world.due_payloads(), ["bye"]);
     assert!(
-        due_wills(&world.rows, tenant(2), u64::MAX, 9)
-            .unwrap()
-            .is_empty()
+        due_wills(
+            &world.rows,
+            tenant(2),
+            &WillPosition::default(),
+            u64::MAX,
+            9
+        )
+        .unwrap()
+        .is_empty()
     );
 }
 
@@ -546,7 +560,7 @@ fn a_will_keeps_its_time_in_a_conversion_and_its_client_can_still_cancel_it() {
     let (mut world, spread) = world.divided(tenant(ACME));
     let home = spread.partition_of(b"c");
     assert_eq!(first_will_due(&world.rows, home).unwrap(), Some(due_ms));
-    let due = due_wills(&world.rows, home, due_ms, 1).unwrap();
+    let due = due_wills(&world.rows, home, &WillPosition::default(), due_ms, 1).unwrap();
     assert_eq!(text(&due[0].message.payload), "gone");
     world.attach(home, "c", false);
     assert_eq!(first_will_due(&world.rows, home).unwrap(), None);
