@@ -42,10 +42,10 @@
 //! # Decisions
 //! - **Both machines write to the caller's `BytesMut`** and do not return packets. So no answer can
 //!   be sent without the checks of its size and of the client's wish for problem information.
-//! - **MQTT 3 has no way to refuse a message.** A PUBLISH that can never be accepted is
-//!   acknowledged, dropped and counted (MQTT 3.1.1, 3.3.5-2 allows this). If the connection were
-//!   closed instead, the client would send the message again for ever, and nothing after it would
-//!   arrive. If a message could not be stored, the connection ends. For the same reason a refused
+//! - **MQTT 3 has no way to refuse a message**, except by closing the connection. So that happens,
+//!   although the client may send the message again for ever: an acknowledgement would hide the
+//!   loss. Only what the tenant has forbidden with a policy or a setting is acknowledged, dropped
+//!   and counted (MQTT 3.1.1, 3.3.5-2), and so is the notification of a bridge. A refused
 //!   subscription gets 0x80 also in MQTT 3.1, which does not define this code.
 //! - **`$queue/FILTER` is the shared subscription `$share/$queue/FILTER`**, as in EMQX. It is
 //!   rewritten here, so stores and other nodes see only the second form.

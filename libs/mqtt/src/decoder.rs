@@ -13,8 +13,7 @@ use crate::header::Header;
 use crate::limits::DecodeLimits;
 use crate::packet::Packet;
 use crate::packet_type::PacketType;
-use crate::publish::{Checked, Head, RefusedPublish, refuse};
-use crate::reason::ReasonCode;
+use crate::publish::{Checked, refuse};
 use crate::scan::Scan;
 use crate::values::ProtocolVersion;
 use crate::{ack, auth, connack, connect, disconnect, subscribe, unsubscribe};
@@ -23,8 +22,7 @@ use crate::{ack, auth, connack, connect, disconnect, subscribe, unsubscribe};
 ///
 /// ```text
 /// server: AwaitConnect ──CONNECT──> Open(version) ──error──> Failed
-///              └───────────error───────────│──^────────────────^
-///           PUBLISH below MQTT 5, too large └> Skipping
+///              └─────────────────error────────────────────────^
 /// client: Open(version) ──error──> Failed
 /// ```
 #[derive(Debug, Clone)]
@@ -40,20 +38,8 @@ pub struct Decoder {
 enum State {
     AwaitConnect,
     Open(ProtocolVersion),
-    /// Skips the rest of a refused PUBLISH.
-    Skipping {
-        version: ProtocolVersion,
-        // Boxed, like the error: both are rare, and each connection has a decoder.
-        skipped: Box<Skipped>,
-    },
+    // Boxed, because it is rare, and each connection has a decoder.
     Failed(Box<DecodeError>),
-}
-
-#[derive(Debug, Clone)]
-struct Skipped {
-    /// Bytes that are still missing.
-    left: usize,
-    refused: RefusedPublish,
 }
 
 impl Decoder {
@@ -80,7 +66,7 @@ impl Decoder {
     /// The protocol version. `None` before CONNECT and after an error.
     pub const fn version(&self) -> Option<ProtocolVersion> {
         match self.state {
-            State::Open(version) | State::Skipping { version, .. } => Some(version),
+            State::Open(version) => Some(version),
             State::AwaitConnect | State::Failed(_) => None,
         }
     }
@@ -120,7 +106,6 @@ impl Decoder {
         let version = match &self.state {
             State::Open(version) => *version,
             State::AwaitConnect => return self.decode_connect(buf),
-            State::Skipping { .. } => return Ok(self.skip_refused(buf)),
             State::Failed(error) => return Err(**error),
         };
         let context = Context {
@@ -134,7 +119,7 @@ impl Decoder {
         let header = match Header::read(first, buf, context) {
             Ok(Some(header)) if buf.len() >= header.packet_len => header,
             Ok(_) => return Ok(None),
-            Err(fault) => return self.refuse_unread(version, fault, first, buf),
+            Err(fault) => return Err(self.fail_open(version, fault, first)),
         };
         if header.packet == PacketType::Publish {
             return self.decode_publish(header, version, buf);
@@ -180,64 +165,6 @@ impl Decoder {
             }
             Err(fault) => Err(self.fail_open(version, fault, first)),
         }
-    }
-
-    /// Handles an invalid fixed header. If the packet is only a PUBLISH that is too large, and the
-    /// version cannot tell the client about the limit, the packet is skipped.
-    #[cold]
-    fn refuse_unread(
-        &mut self,
-        version: ProtocolVersion,
-        fault: Fault,
-        first: u8,
-        buf: &mut BytesMut,
-    ) -> Result<Option<Packet>, DecodeError> {
-        let is_publish = PacketType::from_number(first >> 4) == Some(PacketType::Publish);
-        let may_go_on = is_publish && self.role == Role::Server && !version.is_v5();
-        if !may_go_on || fault.reason != ReasonCode::PacketTooLarge {
-            return Err(self.fail_open(version, fault, first));
-        }
-        let context = Context {
-            version,
-            role: self.role,
-            limits: &DecodeLimits::UNLIMITED,
-        };
-        let header = match Header::read(first, buf, context) {
-            Ok(Some(header)) => header,
-            Ok(None) => return Ok(None),
-            Err(fault) => return Err(self.fail_open(version, fault, first)),
-        };
-        match Head::read(header, buf, fault) {
-            Ok(None) => Ok(None),
-            Ok(Some(head)) => {
-                self.state = State::Skipping {
-                    version,
-                    skipped: Box::new(Skipped {
-                        left: head.packet_len,
-                        refused: head.refused,
-                    }),
-                };
-                Ok(self.skip_refused(buf))
-            }
-            Err(fault) => Err(self.fail_open(version, fault, first)),
-        }
-    }
-
-    /// Skips the received bytes of a refused PUBLISH. Returns the refusal when all of them were
-    /// received.
-    fn skip_refused(&mut self, buf: &mut BytesMut) -> Option<Packet> {
-        let State::Skipping { version, skipped } = &mut self.state else {
-            return None;
-        };
-        let come = buf.len().min(skipped.left);
-        buf.advance(come);
-        skipped.left -= come;
-        if skipped.left > 0 {
-            return None;
-        }
-        let refused = skipped.refused.clone();
-        self.state = State::Open(*version);
-        Some(Packet::RefusedPublish(refused))
     }
 
     #[inline(never)]

@@ -27,8 +27,7 @@
 //! - If a client's PUBLISH can never be accepted, but breaks no rule that requires closing the
 //!   connection, this is not an error. The server gets [`Packet::RefusedPublish`] and can continue
 //!   with the next packet. Such a PUBLISH has too many topic levels, contains characters that MQTT
-//!   5, 1.5.4, disallows, or is sent to `$share/…`. Below MQTT 5 this also applies to a PUBLISH
-//!   that is too large, whose payload is skipped; MQTT 5 requires 0x95 and closing. An empty
+//!   5, 1.5.4, disallows, or is sent to `$share/…`. An empty
 //!   retained message to a topic with disallowed characters is accepted, because it deletes an
 //!   older message.
 //! - An invalid topic filter makes the packet malformed (0x81). Too many levels do not: SUBACK

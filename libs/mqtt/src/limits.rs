@@ -8,7 +8,7 @@
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct DecodeLimits {
     /// Bytes of a packet, including its fixed header. Default: [`Self::PACKET_BYTES_MAX`]. A larger
-    /// packet is refused with 0x95. A larger PUBLISH of a client below MQTT 5 is skipped. A server
+    /// packet is refused with 0x95. A server
     /// announces this value as Maximum Packet Size.
     pub packet_bytes_max: u32,
     /// Bytes of CONNECT, including its fixed header. Limits what an unknown client can make the

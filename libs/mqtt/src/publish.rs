@@ -14,7 +14,7 @@ mod repair;
 mod write;
 
 pub(crate) use read::{Checked, qos_of, topic_fault};
-pub(crate) use refused::{Head, refuse};
+pub(crate) use refused::refuse;
 pub use refused::{RefusedAlias, RefusedPublish};
 pub use repair::{emptied_publish, remove_invalid_properties};
 pub(crate) use write::encode;

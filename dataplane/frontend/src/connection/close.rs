@@ -10,7 +10,7 @@ use std::time::Duration;
 
 use tessera_session::Loan;
 use tokio::io::{AsyncWriteExt as _, Interest};
-use tokio::time::timeout;
+use tokio::time::{sleep, timeout};
 
 use self::detach::Detaching;
 use self::report::{discard_queue, record_end, trace_closed};
@@ -24,6 +24,9 @@ use crate::outbox::EndReason;
 const STORE_WAIT_MAX: Duration = Duration::from_secs(3);
 /// How long the close may wait until the session is detached, if the client did not ask for the close.
 const DETACH_WAIT_MAX: Duration = Duration::from_millis(500);
+/// How long the stream of an MQTT 3 client stays open after a PUBLISH has ended its connection. The client is not told why, so it
+/// connects again at once and repeats the message.
+const REPEAT_PAUSE: Duration = Duration::from_secs(2);
 
 /// A connection that handles no more packets.
 #[derive(Debug)]
@@ -50,6 +53,8 @@ impl Closing {
         let is_told = self.write_last_packets().await;
         self.unregister();
         let has_disconnected = matches!(self.end, End::Client(_));
+        let will_repeat = !self.serving.link.is_v5() && self.refused_publish().is_some();
+        let pause = will_repeat.then(|| self.serving.state.shutdown.clone());
         let mut link = self.serving.link;
         let detaching = Detaching {
             state: self.serving.state,
@@ -62,12 +67,15 @@ impl Closing {
         let mut detaching = pin!(detaching.run());
         // A client that sent DISCONNECT and connects again at once must find its session as it left it. Other clients
         // should not wait long for the close: they may want to connect to another node.
-        let is_detached = if has_disconnected {
+        let is_detached = if has_disconnected || will_repeat {
             detaching.as_mut().await;
             true
         } else {
             timeout(DETACH_WAIT_MAX, detaching.as_mut()).await.is_ok()
         };
+        if let Some(shutdown) = pause {
+            Box::pin(shutdown.run_until_cancelled(sleep(REPEAT_PAUSE))).await;
+        }
         // A shutdown is a system call, and a client that has sent DISCONNECT sends no more.
         if is_told && !(has_disconnected && link.is_closed_by_drop()) {
             link.close_stream().await;

@@ -1,13 +1,16 @@
 //! Messages above 1 mebibyte, for a tenant whose limit allows them.
 
 use std::num::NonZeroU32;
+use std::time::Duration;
 
 use bytes::{Bytes, BytesMut};
+use futures_util::future::join_all;
 use tessera_mqtt::{Message, Packet, ProtocolVersion, Publish, Qos, ReasonCode, encode};
 use tessera_tenancy::LimitCode;
+use tokio::time::sleep;
 
 use crate::client::{Device, Hello, id, message};
-use crate::harness::{ACME, BETA, Harness, free, free_but, set_tenant};
+use crate::harness::{ACME, BETA, Harness, free, free_but, set_tenant, tenant_id};
 
 pub(crate) const MIB: usize = 1 << 20;
 pub(crate) const LARGEST: u32 = 16 << 20;
@@ -122,6 +125,44 @@ async fn more_publishers_than_may_store_at_once_all_get_their_turn() {
     );
     let mut back = harness.connected(&Hello::persistent(ACME, "away")).await;
     assert!(receives(&mut back, &[&picture; 3]).await);
+}
+
+#[tokio::test(start_paused = true)]
+async fn packets_in_transit_take_turns_within_the_limit_of_memory_however_long_that_takes() {
+    let (harness, picture) = (Harness::start().await, picture(2 * MIB));
+    let publish = Publish::new(with_payload("t", &picture, Qos::AtLeastOnce), Some(id(1)));
+    let mut packet = BytesMut::new();
+    encode(&Packet::Publish(publish), ProtocolVersion::V5, &mut packet).unwrap();
+    let in_memory = || {
+        harness
+            .frontend
+            .tenant_live(tenant_id(ACME))
+            .unwrap()
+            .memory_bytes
+    };
+    for (memory_bytes, at_once) in [(5 * MIB, 2), (MIB, 1)] {
+        let limits = free_but(LimitCode::PacketBytesMax, LARGEST.into());
+        let limits = limits.with(LimitCode::MemoryBytes, Some(memory_bytes as u64));
+        harness.change(set_tenant(ACME, limits));
+        let upload = async |name| {
+            let hello = Hello {
+                keep_alive: 0,
+                ..Hello::new(ACME, name)
+            };
+            let (mut camera, mut most) = (harness.connected(&hello).await, 0);
+            for (at, part) in packet.chunks(MIB / 4).enumerate() {
+                // Each takes 40 seconds once it is read.
+                sleep(Duration::from_secs(if at == 0 { 0 } else { 5 })).await;
+                most = most.max(in_memory());
+                camera.send_bytes(part).await;
+            }
+            assert!(matches!(camera.next().await, Packet::PubAck(_)));
+            most
+        };
+        let most = join_all(["a", "b", "c", "d", "e", "f"].map(upload)).await;
+        assert_eq!(most.into_iter().max(), Some(at_once * packet.len() as u64));
+        assert_eq!(in_memory(), 0);
+    }
 }
 
 #[tokio::test(start_paused = true)]

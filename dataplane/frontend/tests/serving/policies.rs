@@ -87,7 +87,7 @@ async fn a_subscription_is_granted_within_what_is_allowed_and_apart_from_what_is
 }
 
 #[tokio::test(start_paused = true)]
-async fn a_will_that_is_not_allowed_is_refused_with_its_connection_or_dropped() {
+async fn a_will_that_is_not_allowed_is_refused_with_its_connection() {
     let harness = Harness::start().await;
     harness.change(set_policy(
         ACME,
@@ -103,7 +103,7 @@ async fn a_will_that_is_not_allowed_is_refused_with_its_connection_or_dropped() 
             };
             let mut device = harness.device().await;
             let answer = device.hello(&hello).await;
-            if is_allowed || hello.version != ProtocolVersion::V5 {
+            if is_allowed {
                 assert_eq!(answer.reason, ReasonCode::Success, "{topic}");
             } else {
                 assert_eq!(answer.reason, ReasonCode::NotAuthorized, "{topic}");

@@ -1,5 +1,5 @@
-//! Messages that are never accepted. They must not block later messages, and stored ones of older versions must
-//! do no harm.
+//! Messages that are never accepted. They block later messages only where an acknowledgement would hide their loss, and stored
+//! ones of older versions must do no harm.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -7,11 +7,14 @@ use std::time::Duration;
 use tessera_frontend::DropReason;
 use tessera_mqtt::{Message, Packet, ProtocolVersion, Qos, ReasonCode};
 use tessera_retain::{PutOutcome, PutRequest, RetainBounds};
-use tessera_tenancy::{Action, Effect};
+use tessera_tenancy::{Action, Effect, LimitCode};
 use tokio::time::Instant;
 
 use crate::client::{Hello, id, message};
-use crate::harness::{ACME, Harness, credential_id, free, set_policy, set_tenant, tenant_id};
+use crate::diagnosis::inspection::inspect;
+use crate::harness::{
+    ACME, Harness, credential_id, free, free_but, set_policy, set_tenant, tenant_id,
+};
 
 const QOS1: Qos = Qos::AtLeastOnce;
 
@@ -36,23 +39,20 @@ async fn what_comes_behind_a_refused_message_arrives() {
         .connected(&Hello::new(ACME, "reader").by("two"))
         .await;
     reader.subscribe("#", QOS1).await;
-    let (deep, large) = ("/".repeat(200), "x".repeat(1_100_000));
+    let deep = "/".repeat(200);
     let messages = [
         ("no/t", "x"),
         ("a/".repeat(128).leak(), "x"),
         (&deep, "x"),
         ("$SYS/broker/connection/x/state", "1"),
-        ("$share/g/t", "x"),
         ("$delayed/5/ok", "x"),
         ("$CONTROL/dynamic-security/v1", "x"),
         ("a\tb", "x"),
-        ("ok", &large),
     ];
     for hello in Hello::of_every_kind(ACME, "publisher") {
         for (topic, payload) in messages {
             let is_v5 = hello.version == ProtocolVersion::V5;
-            let is_too_large = payload.len() > 1_000_000;
-            if (is_v5 && is_too_large) || topic.starts_with("$share") {
+            if !is_v5 && !["no/t", "$SYS/broker/connection/x/state"].contains(&topic) {
                 continue;
             }
             let before = refused(&harness);
@@ -84,11 +84,39 @@ async fn what_comes_behind_a_refused_message_arrives() {
 }
 
 #[tokio::test(start_paused = true)]
+async fn version_3_is_disconnected_slowly_for_a_message_beyond_a_limit_and_its_tenant_learns_why() {
+    let [hello, ..] = Hello::of_every_kept_kind(ACME, "camera");
+    for (limit, value) in [
+        (LimitCode::PacketBytesMax, 100),
+        (LimitCode::TopicBytesMax, 4),
+        (LimitCode::TopicLevelsMax, 2),
+    ] {
+        let harness = Harness::start().await;
+        harness.change(set_tenant(ACME, free_but(limit, value)));
+        let began = Instant::now();
+        for _ in 0..3 {
+            let mut camera = harness.connected(&hello).await;
+            camera.publish("t", "before", QOS1, 1).await;
+            camera.publish("a/b/c", &"x".repeat(200), QOS1, 2).await;
+            assert!(matches!(camera.next().await, Packet::PubAck(ack) if ack.packet_id == id(1)));
+            assert_eq!(camera.next_or_end().await, None);
+        }
+        assert!(began.elapsed() >= Duration::from_secs(6));
+        assert_eq!(refused(&harness), 3);
+        let broken = inspect(&harness, ACME, "camera", "a/b/c")
+            .await
+            .broken_connections;
+        assert_eq!(broken.len(), 3);
+        assert!(broken[0].is_publish_refused && broken[0].detail.contains(limit.name()));
+    }
+}
+
+#[tokio::test(start_paused = true)]
 async fn a_version_5_client_that_disregards_the_largest_size_is_told_and_what_it_sent_before_counts()
  {
     // TCP would lose the last packets if the server closed its socket with unread bytes.
     let harness = Harness::start_paced().await;
-    let limits = free().with(tessera_tenancy::LimitCode::PacketBytesMax, Some(1 << 20));
+    let limits = free().with(LimitCode::PacketBytesMax, Some(1 << 20));
     harness.change(set_tenant(ACME, limits));
     let mut device = harness.connected(&Hello::new(ACME, "publisher")).await;
     device.publish("t", "x", QOS1, 1).await;
@@ -101,17 +129,9 @@ async fn a_version_5_client_that_disregards_the_largest_size_is_told_and_what_it
 #[tokio::test(start_paused = true)]
 async fn refused_bytes_are_read_slowly_also_if_the_client_waits_for_each_acknowledgement() {
     let harness = Harness::start().await.unhurried();
-    let hello = Hello {
-        version: ProtocolVersion::V311,
-        ..Hello::new(ACME, "publisher")
-    };
-    let mut device = harness.connected(&hello).await;
+    let mut device = harness.connected(&Hello::new(ACME, "publisher")).await;
     // Each case has 4 MB, for which the connection rests about 600 ms.
-    for (topic, count, bytes) in [
-        ("too/large", 1, 4_000_000),
-        ("$SYS/t", 8, 500_000),
-        ("a\tb", 200, 20_000),
-    ] {
+    for (topic, count, bytes) in [("$SYS/t", 8, 500_000), ("a\tb", 200, 20_000)] {
         let (began, payload) = (Instant::now(), "x".repeat(bytes));
         for _ in 0..count {
             device.publish(topic, &payload, QOS1, 1).await;

@@ -10,15 +10,13 @@ use tessera_mqtt::{
 
 use super::close::reason_string;
 use super::event::{Accepted, ConnectRequest, Event};
+use super::publish::{FORBIDDEN_BY_TENANT, is_bridge_notification};
 use super::{Inbound, State};
 use crate::limits::ServerLimits;
 use crate::refusal::Violation;
 
 /// Size of the largest CONNACK without texts and without authentication data.
 const CONNACK_BYTES_MAX: u32 = 128;
-
-/// Bridges publish their state here by default, and use a will for it.
-const BRIDGE_NOTIFICATIONS: &[u8] = b"$SYS/broker/connection/";
 
 /// The parts of CONNECT that are needed later.
 #[derive(Debug, Clone, Copy)]
@@ -202,17 +200,23 @@ impl Inbound {
         Ok(())
     }
 
-    /// Drops a will that can never be published, and returns the reason, in two cases: the client
-    /// speaks version 3, which has no reason code for it, or it is a bridge with its default will.
-    /// Any other version 5 client is refused.
+    /// Refuses a client whose will can never be published. In two cases only the will is dropped, and the reason is returned: it is
+    /// the default will of a bridge, or a setting of the tenant forbids it and the client speaks version 3.
     fn check_will(&mut self) -> Result<Option<ReasonCode>, Violation> {
         let Some(fault) = self.will_fault() else {
             return Ok(None);
         };
         self.limits.refusals.count(&fault);
-        let topic = self.will().map(|will| will.message.topic.as_bytes());
-        let is_notification = topic.is_some_and(|topic| topic.starts_with(BRIDGE_NOTIFICATIONS));
-        if self.client.version.is_v5() && !is_notification {
+        let is_v5 = self.client.version.is_v5();
+        let is_notification = self
+            .will()
+            .is_some_and(|will| is_bridge_notification(&will.message.topic));
+        if !is_notification && (is_v5 || !FORBIDDEN_BY_TENANT.contains(&fault.reason)) {
+            let mut fault = fault;
+            if !is_v5 {
+                // It has no nearer return code, and without one the client would not know that it is refused.
+                fault.reason = ReasonCode::NotAuthorized;
+            }
             return Err(fault);
         }
         self.will = None;

@@ -15,11 +15,9 @@ use crate::limits::{UNANSWERED_MAX, UNRELEASED_IDENTIFIERS_MAX};
 use crate::refusal::{Detail, Violation};
 use crate::wire;
 
-/// With these reasons a message can never be accepted, also if it is sent again.
-const NEVER_TAKEN: [ReasonCode; 5] = [
+/// The tenant itself has forbidden such a message, with a policy or a setting. Version 3 acknowledges and drops it.
+pub(super) const FORBIDDEN_BY_TENANT: [ReasonCode; 3] = [
     ReasonCode::NotAuthorized,
-    ReasonCode::TopicNameInvalid,
-    ReasonCode::PacketTooLarge,
     ReasonCode::QosNotSupported,
     ReasonCode::RetainNotSupported,
 ];
@@ -48,10 +46,9 @@ impl Inbound {
     /// [`Self::write_acknowledgements`] sends its acknowledgement when its turn comes. If PUBACK
     /// does not allow the reason code, 0x80 is sent.
     ///
-    /// Version 3 has no code for a refusal, and its clients send an unacknowledged message again
-    /// before anything else. So a message that can never be accepted is acknowledged (MQTT 3.1.1,
-    /// 3.3.5-2 allows it). After any other refusal the connection ends, however often the client
-    /// has sent the message.
+    /// Version 3 has no code for a refusal. A message that the tenant has forbidden is acknowledged
+    /// (MQTT 3.1.1, 3.3.5-2 allows it). After any other refusal the connection ends, however often
+    /// the client has sent the message.
     ///
     /// # Errors
     /// Neither this message nor any later one will be acknowledged: the version 3 connection must
@@ -65,7 +62,7 @@ impl Inbound {
     ) -> Result<(), Violation> {
         let said = wire::puback_reason(reason);
         if said.is_failure() && !self.client.version.is_v5() {
-            if NEVER_TAKEN.contains(&reason) {
+            if FORBIDDEN_BY_TENANT.contains(&reason) {
                 self.ack_queue.complete(ticket, ReasonCode::Success, None);
                 return Ok(());
             }
@@ -184,6 +181,10 @@ impl Inbound {
         fault: Violation,
     ) -> Result<Event, Violation> {
         self.limits.refusals.count(&fault);
+        // A bridge with default settings could never get past its own notification.
+        if !self.client.version.is_v5() && is_bridge_notification(&message.topic) {
+            return self.drop_message(sent, fault.reason, (ReasonCode::Success, None));
+        }
         if !(sent.dup && sent.qos == Qos::ExactlyOnce && self.client.version.is_v5()) {
             return self.refuse(sent, &fault);
         }
@@ -250,15 +251,30 @@ impl Inbound {
         }
     }
 
-    /// Answers a message that the caller does not get, or drops it if its QoS is 0.
+    /// Refuses a message that the caller does not get. A version 3 client can only learn of that by the end of its connection.
     fn refuse(&mut self, sent: Sent, fault: &Violation) -> Result<Event, Violation> {
         let reason = fault.reason;
+        if self.client.version.is_v5() || FORBIDDEN_BY_TENANT.contains(&reason) {
+            return self.drop_message(sent, reason, (reason, Some(Box::new(fault.detail()))));
+        }
+        // An earlier connection has delivered it, before a limit was lowered.
+        let is_known = |id| sent.qos == Qos::ExactlyOnce && self.receipts.stage(id).is_some();
+        match sent.packet_id.is_some_and(is_known) {
+            true => self.drop_message(sent, reason, (reason, None)),
+            false => Err(fault.clone()),
+        }
+    }
+
+    /// Drops a message for a reason, and answers it unless its QoS is 0.
+    fn drop_message(
+        &mut self,
+        sent: Sent,
+        reason: ReasonCode,
+        (answer, detail): (ReasonCode, Option<Box<Detail>>),
+    ) -> Result<Event, Violation> {
         match self.receive(sent)? {
             Received::New(None) | Received::IdentifierInUse => {}
-            Received::New(Some(ticket)) => {
-                let detail = Some(Box::new(fault.detail()));
-                self.complete_publish(ticket, reason, detail)?;
-            }
+            Received::New(Some(ticket)) => self.complete_publish(ticket, answer, detail)?,
             Received::Known => return Ok(Event::Nothing),
         }
         Ok(Event::Refused(reason))
@@ -423,6 +439,11 @@ impl Inbound {
         self.write_ack(kind, packet_id, ready.reason, ready.detail.as_deref(), out);
         true
     }
+}
+
+/// Whether bridges publish their state here by default. They use a will for it too.
+pub(super) fn is_bridge_notification(topic: &TopicName) -> bool {
+    topic.as_bytes().starts_with(b"$SYS/broker/connection/")
 }
 
 fn level_count(topic: &TopicName) -> usize {

@@ -8,7 +8,7 @@ use tessera_mqtt::{
 };
 use tessera_session::{Detail, Event, ServerLimits};
 
-use crate::pair::{Pair, V3S, aliased, id, publish, publish_of, pubrel, string, topic};
+use crate::pair::{Pair, V3S, aliased, id, publish, publish_of, string, topic};
 
 const V5: ProtocolVersion = ProtocolVersion::V5;
 const V311: ProtocolVersion = ProtocolVersion::V311;
@@ -275,58 +275,53 @@ fn a_payload_that_is_not_the_utf8_it_is_said_to_be_is_refused_0x99() {
 }
 
 #[test]
-fn a_message_that_can_never_be_taken_is_acknowledged_in_version_3_so_that_others_may_follow() {
+fn a_message_that_can_never_be_taken_ends_a_version_3_connection_without_an_acknowledgement() {
     let (deep, long) = ("/".repeat(200), "x".repeat(2_000));
+    let names = [
+        "$SYS/a",
+        "$delayed/5/a",
+        "a\tb",
+        "\u{85}",
+        &deep,
+        &deep[..40],
+        &long,
+    ];
     for version in V3S {
-        for name in [
-            "$SYS/a",
-            "$queue/a",
-            "a\tb",
-            "\u{85}",
-            &deep,
-            &deep[..40],
-            &long,
-        ] {
-            let mut pair = Pair::online(version);
-            assert!(matches!(pair.send(publish(name, 0, 0)), Event::Refused(_)));
-            assert!(matches!(pair.send(publish(name, 1, 1)), Event::Refused(_)));
-            assert!(matches!(pair.send(publish(name, 2, 2)), Event::Refused(_)));
-            // It comes again before its PUBREC left, and after.
-            assert!(matches!(pair.send(publish(name, 2, 2)), Event::Nothing));
-            pair.write_acknowledgements();
-            let (puback, pubrec) = (Ack::new(id(1)), Ack::new(id(2)));
-            assert_eq!(
-                pair.receive(),
-                [Packet::PubAck(puback), Packet::PubRec(pubrec.clone())]
-            );
-            assert!(matches!(pair.send(publish(name, 2, 2)), Event::Nothing));
-            pair.write_acknowledgements();
-            assert_eq!(pair.receive(), [Packet::PubRec(pubrec)]);
-            assert!(matches!(pair.send(pubrel(2)), Event::Release(_)));
-            pair.complete_release(2);
-            assert_eq!(pair.receive(), [Packet::PubComp(Ack::new(id(2)))]);
-            pair.publish_settled(1, 3);
+        for name in names {
+            for qos in 0..=2 {
+                let mut pair = Pair::online(version);
+                let refusal = pair.send_bad(publish(name, qos, qos.into()));
+                assert_eq!(refusal.reason, ReasonCode::TopicNameInvalid);
+                pair.write_acknowledgements();
+                pair.receive_nothing();
+            }
         }
     }
 }
 
 #[test]
-fn a_message_that_is_too_large_is_acknowledged_in_version_3_and_what_follows_is_taken() {
+fn the_notification_of_a_bridge_is_acknowledged_in_version_3_so_that_its_messages_may_follow() {
     for version in V3S {
         let mut pair = Pair::online(version);
-        let mut large = publish_of("t", 1, 1);
-        large.payload = vec![0; 2 << 20].into();
-        assert!(matches!(
-            pair.send(Packet::Publish(large)),
-            Event::Refused(ReasonCode::PacketTooLarge)
-        ));
+        let notification = publish("$SYS/broker/connection/site/state", 1, 1);
+        assert!(matches!(pair.send(notification), Event::Refused(_)));
         pair.write_acknowledgements();
         assert_eq!(pair.receive(), [Packet::PubAck(Ack::new(id(1)))]);
         pair.publish_settled(1, 2);
     }
-    let mut pair = Pair::online(V5);
+}
+
+#[test]
+fn a_message_that_is_too_large_ends_the_connection_without_an_acknowledgement() {
     let mut large = publish_of("t", 1, 1);
     large.payload = vec![0; 2 << 20].into();
+    for version in V3S {
+        let mut pair = Pair::online(version);
+        pair.send_bad(Packet::Publish(large.clone()));
+        pair.write_acknowledgements();
+        pair.receive_nothing();
+    }
+    let mut pair = Pair::online(V5);
     pair.send_bad(Packet::Publish(large));
     assert_eq!(pair.receive_disconnect().reason, ReasonCode::PacketTooLarge);
 }

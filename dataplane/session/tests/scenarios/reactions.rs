@@ -79,7 +79,9 @@ fn online(what: &str, version: ProtocolVersion, bytes: &[u8], reaction: &str) {
     });
     pair.decode_within(LIMITS);
     let outcome = pair.send_bytes(bytes);
-    match reaction.split_once(' ') {
+    // Version 3 can be told of a refused message only by the close.
+    let is_closed = reaction.starts_with("refused") && !version.is_v5();
+    match reaction.split_once(' ').filter(|_| !is_closed) {
         Some(("filter", code)) => {
             answered(&mut pair, outcome.expect(what), what, byte(code), 1);
         }

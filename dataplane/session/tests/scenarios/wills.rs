@@ -77,7 +77,7 @@ fn refused_wills() -> [(Will, ReasonCode); 6] {
 }
 
 #[test]
-fn a_will_that_can_never_be_published_is_dropped_where_the_client_could_not_be_told() {
+fn a_will_that_can_never_be_published_is_refused_unless_a_setting_drops_it_in_version_3() {
     let limits = || ServerLimits {
         retain_available: false,
         maximum_qos: Qos::AtLeastOnce,
@@ -88,6 +88,13 @@ fn a_will_that_can_never_be_published_is_dropped_where_the_client_could_not_be_t
             let mut pair = Pair::with_limits(version, limits());
             let mut connect = connect(version);
             connect.will = Some(will.clone());
+            if !matches!(
+                reason,
+                ReasonCode::QosNotSupported | ReasonCode::RetainNotSupported
+            ) {
+                assert_eq!(refused_with(limits(), connect), ReasonCode::NotAuthorized);
+                continue;
+            }
             assert_eq!(pair.connect(connect).refused_will, Some(reason));
             assert_eq!(pair.accept(Accepted::default()).reason, ReasonCode::Success);
             assert_eq!(pair.inbound.will(), None);

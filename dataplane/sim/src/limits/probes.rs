@@ -59,7 +59,7 @@ const fn never_passes(code: u8) -> [Sees; 2] {
 /// `None`: no device notices the limit. The tests of the control plane, or those of the event log, show that it holds.
 pub(super) fn of_limit(code: LimitCode) -> Option<Probe> {
     use LimitCode as Limit;
-    use Sees::{Code, Dropped, Less, Nothing, Slow};
+    use Sees::{Closed, Code, Dropped, Less, Nothing, Slow};
     let amount = |what, unit, sees| probe(Use::Amount(what, unit), sees);
     let count = |what, sees| amount(what, 1, sees);
     let rate = |what, sees| probe(Use::Rate(what), sees);
@@ -78,13 +78,13 @@ pub(super) fn of_limit(code: LimitCode) -> Option<Probe> {
         Limit::MemoryBytes => amount(Amount::MessageInMemory, 8_192, STORE),
         Limit::RetainedMessages => count(Amount::Retained, RETAIN),
         Limit::RetainedBytes => amount(Amount::Retained, 1_000, RETAIN),
-        Limit::PacketBytesMax => amount(Amount::PacketBytes, 200, never_passes(0x95)),
-        Limit::TopicLevelsMax => count(Amount::TopicLevels, never_passes(0x90)),
-        Limit::TopicBytesMax => count(Amount::TopicBytes, never_passes(0x90)),
+        Limit::PacketBytesMax => amount(Amount::PacketBytes, 200, [Code(0x95), Closed]),
+        Limit::TopicLevelsMax => count(Amount::TopicLevels, [Code(0x90), Closed]),
+        Limit::TopicBytesMax => count(Amount::TopicBytes, [Code(0x90), Closed]),
         Limit::TopicAliasesMax => count(Amount::Alias, [Code(0x94), Nothing]),
         Limit::FiltersPerPacketMax => count(Amount::Filters, SUBSCRIBE),
         Limit::ClientIdBytesMax => count(Amount::ClientIdBytes, [Code(0x85); 2]),
-        Limit::WillBytesMax => amount(Amount::WillBytes, 10, never_passes(0x95)),
+        Limit::WillBytesMax => amount(Amount::WillBytes, 10, [Code(0x95), Code(0x87)]),
         Limit::ReceiveMaximum => count(Amount::InFlight, [Less, Slow]),
         Limit::KeepAliveMaxSeconds => count(Amount::KeepAlive, [Less, Nothing]),
         Limit::SessionExpiryMaxSeconds => count(Amount::SessionExpiry, [Less, Dropped]),

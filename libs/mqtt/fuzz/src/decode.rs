@@ -19,8 +19,6 @@ struct Outcome {
     packets: Vec<Packet>,
     /// The version before the error.
     version: Option<ProtocolVersion>,
-    /// Bytes that are still to come of a packet that is passed over.
-    left: Option<usize>,
     error: Option<DecodeError>,
 }
 
@@ -57,7 +55,6 @@ fn feed<'a>(input: &Input<'_>, pieces: impl IntoIterator<Item = &'a [u8]>) -> Ou
     let mut outcome = Outcome {
         packets: Vec::new(),
         version: decoder.version(),
-        left: None,
         error: None,
     };
     let mut buf = BytesMut::with_capacity(input.stream.len());
@@ -74,8 +71,7 @@ fn feed<'a>(input: &Input<'_>, pieces: impl IntoIterator<Item = &'a [u8]>) -> Ou
     outcome
 }
 
-/// Decodes once. A packet takes its frame, no more and no less; without one nothing is taken, unless it is
-/// too large and passed over as it comes.
+/// Decodes once. A packet takes its frame, no more and no less; without one nothing is taken.
 fn step(
     decoder: &mut Decoder,
     buf: &mut BytesMut,
@@ -83,14 +79,10 @@ fn step(
     outcome: &mut Outcome,
 ) -> Option<Packet> {
     let before = buf.len();
-    let begun = outcome.left.take();
-    let frame = begun.or_else(|| frame_len(buf));
+    let frame = frame_len(buf);
     match decoder.decode(buf) {
         Ok(Some(packet)) => {
             assert_eq!(Some(before - buf.len()), frame, "a packet is its frame");
-            if matches!(packet, Packet::RefusedPublish(_)) {
-                return Some(packet);
-            }
             let bytes_max = if packet.packet_type() == PacketType::Connect {
                 limits.connect_bytes_max.min(limits.packet_bytes_max)
             } else {
@@ -99,12 +91,8 @@ fn step(
             assert!(u32::try_from(before - buf.len()).is_ok_and(|len| len <= bytes_max));
             Some(packet)
         }
-        Ok(None) if begun.is_some() || buf.len() < before => {
-            assert!(buf.is_empty(), "all that came is passed over");
-            outcome.left = frame.map(|frame| frame - before);
-            None
-        }
         Ok(None) => {
+            assert_eq!(buf.len(), before, "nothing is taken");
             assert!(frame.is_none_or(|len| len > before), "all of it was there");
             None
         }

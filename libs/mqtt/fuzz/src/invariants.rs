@@ -145,12 +145,7 @@ fn check_refused(refused: &RefusedPublish, origin: &Origin) {
     assert!(origin.to_server);
     assert_eq!(refused.packet_id.is_some(), refused.qos != Qos::AtMostOnce);
     assert!(refused.topic_alias.is_none() || origin.version.is_v5());
-    let is_too_large = refused.reason == ReasonCode::PacketTooLarge;
-    assert!(if is_too_large {
-        !origin.version.is_v5() && refused.bound.is_some()
-    } else {
-        refused.reason.is_listed_for(PacketType::PubAck)
-    });
+    assert!(refused.reason.is_listed_for(PacketType::PubAck));
 }
 
 fn check_ack(packet: PacketType, ack: &Ack, origin: &Origin) {

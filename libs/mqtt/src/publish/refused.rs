@@ -10,7 +10,7 @@ use crate::header::Header;
 use crate::property;
 use crate::reason::ReasonCode;
 use crate::scan::{PropertyContext, cut_short, scan};
-use crate::topic::{TopicError, TopicName, check_topic_name};
+use crate::topic::TopicName;
 use crate::values::{PacketId, Qos, TopicAlias};
 
 /// A client's PUBLISH that can never be accepted: the reason, and what its acknowledgement needs.
@@ -80,47 +80,4 @@ fn alias_of(alias: TopicAlias, topic: &[u8], fault: Fault) -> RefusedAlias {
     }
     let name = TopicName::from_checked(Bytes::copy_from_slice(topic));
     RefusedAlias::Topic(PublishTopic::Define { name, alias })
-}
-
-/// The beginning of a PUBLISH that is too large. The rest is not read.
-#[derive(Debug)]
-pub(crate) struct Head {
-    pub(crate) refused: RefusedPublish,
-    /// Length of the packet.
-    pub(crate) packet_len: usize,
-}
-
-impl Head {
-    /// Reads it, below MQTT 5. Returns `None` if it is not complete.
-    #[cold]
-    pub(crate) fn read(header: Header, buf: &[u8], fault: Fault) -> Result<Option<Self>, Fault> {
-        let id_len = if qos_of(header.flags) == Qos::AtMostOnce {
-            0
-        } else {
-            2
-        };
-        if header.packet_len < header.len + 2 {
-            return Err(cut_short());
-        }
-        let Some(topic_len) = buf.get(header.len..).and_then(|rest| rest.first_chunk()) else {
-            return Ok(None);
-        };
-        let end = header.len + 2 + usize::from(u16::from_be_bytes(*topic_len)) + id_len;
-        if end > header.packet_len {
-            return Err(cut_short());
-        }
-        let Some(head) = buf.get(..end) else {
-            return Ok(None);
-        };
-        let (topic, rest) = property::split_field(&head[header.len..]).ok_or_else(cut_short)?;
-        match check_topic_name(topic) {
-            Ok(_) | Err(TopicError::Reserved) => {}
-            Err(error) => return Err(super::topic_fault(error)),
-        }
-        let (packet_id, _) = split_packet_id(qos_of(header.flags), rest)?;
-        Ok(Some(Self {
-            refused: RefusedPublish::new(header, packet_id, fault),
-            packet_len: header.packet_len,
-        }))
-    }
 }

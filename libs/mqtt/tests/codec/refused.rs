@@ -23,71 +23,11 @@ fn refused(decoder: &Decoder, bytes: &[u8]) -> RefusedPublish {
 }
 
 #[test]
-fn a_publish_of_version_3_that_is_too_large_is_passed_over_and_never_kept() {
-    const PIECE: usize = 1_000;
-    let body_len = 200 * PIECE;
-    for version in [V31, V311] {
-        for (first, id) in [(0x30, &[][..]), (0x32, &[0, 7]), (0x3C, &[0, 7])] {
-            let mut decoder = open_server(version);
-            decoder.limits_mut().packet_bytes_max = 100;
-            let mut buf = BytesMut::from(
-                [&[first, 0xC0, 0x9A, 0x0C, 0, 1, b't'][..], id]
-                    .concat()
-                    .as_slice(),
-            );
-            assert_eq!(decoder.decode(&mut buf), Ok(None));
-            let mut left = body_len - 3 - id.len();
-            while left > 0 {
-                assert!(buf.is_empty(), "nothing of it is kept");
-                assert_eq!(decoder.version(), Some(version));
-                let piece = left.min(PIECE);
-                buf.extend_from_slice(&vec![0xFF; piece]);
-                left -= piece;
-                if left == 0 {
-                    break;
-                }
-                assert_eq!(decoder.decode(&mut buf), Ok(None));
-            }
-            buf.extend_from_slice(&PINGREQ);
-            let Ok(Some(Packet::RefusedPublish(refused))) = decoder.decode(&mut buf) else {
-                panic!("{version}: it is refused once all of it has come");
-            };
-            assert_eq!(refused.reason, ReasonCode::PacketTooLarge);
-            assert_eq!(refused.bound, Some(100));
-            assert_eq!(
-                refused.packet_id,
-                PacketId::new(7).filter(|_| !id.is_empty())
-            );
-            assert_eq!(decoder.decode(&mut buf), Ok(Some(Packet::PingReq)));
-        }
-    }
-}
-
-#[test]
-fn a_publish_that_is_too_large_must_be_in_order_as_far_as_it_is_read() {
-    let limits = DecodeLimits {
-        packet_bytes_max: 10,
-        ..DecodeLimits::DEFAULT
-    };
-    for bytes in [
-        "32 10 0001 74 0000 78*11",
-        "30 10 0001 00 78*13",
-        "30 10 0001 2b 78*13",
-        "30 10 0000 78*14",
-        "30 10 00ff 78*14",
-        "36 10 0001 74 0001 78*11",
-    ] {
-        let mut decoder = open_server(V311);
-        *decoder.limits_mut() = limits;
-        let (packets, error) = feed(&decoder, &hex(bytes));
-        assert!(packets.is_empty() && error.is_some(), "{bytes}");
-    }
-}
-
-#[test]
-fn version_5_and_everything_else_that_is_too_large_ends_the_connection() {
+fn a_packet_that_is_too_large_ends_the_connection() {
     for (version, bytes) in [
         (V5, "30 10 0001 74 00 78*12"),
+        (V31, "30 10 0001 74 78*13"),
+        (V311, "32 10 0001 74 0007 78*11"),
         (V311, "82 10 0001 000b 78*11 00"),
     ] {
         let mut decoder = open_server(version);

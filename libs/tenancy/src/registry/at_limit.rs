@@ -31,7 +31,7 @@ pub(super) const CLIENT_ID: AtLimit = AtLimit {
 };
 pub(super) const WILL: AtLimit = AtLimit {
     v5: "CONNACK 0x95",
-    v3: "the device connects without its will",
+    v3: "CONNACK 0x05",
 };
 pub(super) const WAIT: AtLimit = AtLimit {
     v5: "PUBLISH waits; with over_rate=refuse, after a second QoS 1 and 2 get 0x97 with a Reason String and QoS 0 is dropped",
@@ -57,7 +57,7 @@ pub(super) const RETAIN: AtLimit = AtLimit {
 };
 pub(super) const PACKET: AtLimit = AtLimit {
     v5: "told in CONNACK; DISCONNECT 0x95",
-    v3: "a PUBLISH is acknowledged and dropped; another packet ends the connection",
+    v3: "the connection ends without an acknowledgement",
 };
 pub(super) const IN_FLIGHT: AtLimit = AtLimit {
     v5: "told in CONNACK; reading pauses",
@@ -65,7 +65,7 @@ pub(super) const IN_FLIGHT: AtLimit = AtLimit {
 };
 pub(super) const TOPIC: AtLimit = AtLimit {
     v5: "PUBACK or PUBREC 0x90, SUBACK 0x8F",
-    v3: "a PUBLISH is acknowledged and dropped; SUBACK 0x80",
+    v3: "a PUBLISH ends the connection without an acknowledgement; SUBACK 0x80",
 };
 pub(super) const ALIAS: AtLimit = AtLimit {
     v5: "told in CONNACK; DISCONNECT 0x94",

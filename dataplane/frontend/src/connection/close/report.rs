@@ -17,13 +17,15 @@ use crate::metrics::DropReason;
 use crate::outbox::Outbox;
 
 /// Only a PUBLISH ends a connection with one of these, and it would do so again each time.
-const PUBLISH_FAULTS: [ReasonCode; 3] = [
+const PUBLISH_FAULTS: [ReasonCode; 4] = [
+    ReasonCode::TopicNameInvalid,
     ReasonCode::QosNotSupported,
     ReasonCode::RetainNotSupported,
     ReasonCode::TopicAliasInvalid,
 ];
 /// With these the decoder refuses a packet of any type, and leaves it unread.
-const DECODE_FAULTS: [ReasonCode; 3] = [
+const DECODE_FAULTS: [ReasonCode; 4] = [
+    ReasonCode::TopicAliasInvalid,
     ReasonCode::PacketTooLarge,
     ReasonCode::MalformedPacket,
     ReasonCode::TopicNameInvalid,
@@ -89,12 +91,14 @@ impl Closing {
     }
 
     /// If a PUBLISH of the client has ended the connection: the reason, and its topic if that is known.
-    fn refused_publish(&self) -> Option<(ReasonCode, Option<TopicName>)> {
+    pub(super) fn refused_publish(&self) -> Option<(ReasonCode, Option<TopicName>)> {
         let End::Error(refusal) = &self.end else {
             return None;
         };
-        if PUBLISH_FAULTS.contains(&refusal.reason) {
-            return Some((refusal.reason, None));
+        if self.serving.link.decoder.version().is_some() {
+            return PUBLISH_FAULTS
+                .contains(&refusal.reason)
+                .then_some((refusal.reason, None));
         }
         let (first, rest) = self.serving.link.unread.split_first()?;
         let is_publish = first >> 4 == PacketType::Publish as u8;

@@ -212,21 +212,15 @@ impl Connecting {
         Ok(session)
     }
 
-    /// Checks whether the client may publish its will. If not, CONNECT is refused. For MQTT 3 only the will is dropped:
-    /// its code for this refusal also stands for a wrong password, and clients would try again for ever.
-    fn check_will(&mut self, device: &LoggedIn, client: &ClientId) -> Result<(), Refusal> {
+    /// Refuses a client that may not publish its will, because it would rely on that will in vain.
+    fn check_will(&self, device: &LoggedIn, client: &ClientId) -> Result<(), Refusal> {
         let may = |topic: &TopicName| device.may(Action::Will, client.as_bytes(), topic.as_bytes());
         let will = self.link.inbound.will();
         if will.is_none_or(|will| may(&will.message.topic)) {
             return Ok(());
         }
-        if self.link.is_v5() {
-            let text = "the credential's policy does not allow this will";
-            return Err(Refusal::new(ReasonCode::NotAuthorized, text));
-        }
-        self.link.inbound.take_will();
-        self.state.metrics.publishes_refused.add(1);
-        Ok(())
+        let text = "the credential's policy does not allow this will";
+        Err(Refusal::new(ReasonCode::NotAuthorized, text))
     }
 
     fn open_outbox(&self, kind: SessionKind, tenant: &Tenant, recipient: Recipient) -> Arc<Outbox> {

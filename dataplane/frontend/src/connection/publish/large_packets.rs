@@ -6,20 +6,23 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use bytes::BytesMut;
+use futures_util::FutureExt as _;
+use tessera_limits::TenantLimits;
 use tessera_mqtt::{Message, PacketType, ReasonCode, SMALL_PAYLOAD_BYTES_MAX, packet_len};
-use tessera_session::{Event, Refusal};
-use tessera_store_base::{MemoryBudgets, MemoryPermit};
+use tessera_session::{Event, Outbound, Refusal};
+use tessera_store_base::MemoryPermit;
+use tessera_tenancy::LimitCode;
 use tokio::time::{Instant, timeout, timeout_at};
 
 use crate::connection::{End, Serving, Step};
 use crate::outbox::buffers::READ_BYTES_MIN;
 use crate::publish::route::FanOut;
-use crate::state::FrontendState;
+use crate::store_bounds::RECEIVED_PAYLOAD_BYTES_MAX;
 use crate::tenant::Tenant;
 use crate::tenant::retained_in_flight::RetainedPublish;
 
-/// How long a packet waits for a permit. The client's acknowledgements are not read meanwhile, and they may be what frees
-/// the memory.
+/// How long a packet waits for a permit if its client's acknowledgements may be what frees the memory. They are not read
+/// meanwhile.
 const PERMIT_WAIT_MAX: Duration = Duration::from_secs(60);
 /// How often the connection does its other work during that time.
 const CHECK_EVERY: Duration = Duration::from_millis(100);
@@ -37,9 +40,8 @@ impl Serving {
         let len = packet_len(&self.link.unread)
             .filter(|_| is_publish)
             .ok_or_else(too_large)?;
-        let permit = self
-            .wait_for_permit(|state| &state.received_payloads, len)
-            .await?;
+        let permit = self.wait_to_receive(len).await?;
+        let in_transit = InTransit::begin(&self.session.tenant.limits, len);
         let mut whole = BytesMut::with_capacity(len + READ_BYTES_MIN);
         whole.extend_from_slice(&self.link.unread);
         self.link.unread = whole;
@@ -47,6 +49,8 @@ impl Serving {
             tokio::task::coop::consume_budget().await;
         }
         self.read_until(len).await?;
+        // From here on it counts for each receiver.
+        drop(in_transit);
         let packet = self.link.decode()?.ok_or(End::Lost)?;
         // The next packets must not keep this one in memory.
         self.link.unread = BytesMut::from(&self.link.unread[..]);
@@ -73,23 +77,45 @@ impl Serving {
     ) -> Result<MemoryPermit, End> {
         // New subscribers wait for each retained message that has begun.
         fan_out.retained = None;
-        let permit = self
-            .wait_for_permit(|state| &state.storing_payloads, message.payload.len())
-            .await?;
+        let permit = self.wait_for_storing_permit(message.payload.len()).await?;
         fan_out.retained = RetainedPublish::begin(&tenant.retained_in_flight, message);
         self.now = self.state.clock.now();
         Ok(permit)
     }
 
-    /// Waits until one of the tenant's budgets has so many bytes free. The connection does its other work meanwhile.
-    async fn wait_for_permit(
-        &mut self,
-        budgets: fn(&FrontendState) -> &MemoryBudgets,
-        bytes: usize,
-    ) -> Result<MemoryPermit, End> {
+    /// Waits until the tenant's large packets on this node leave room for one more. The client is served meanwhile.
+    async fn wait_to_receive(&mut self, len: usize) -> Result<MemoryPermit, End> {
+        let (state, tenant) = (Arc::clone(&self.state), &self.session.tenant);
+        let cost = cost_of(len, tenant.limits.limit(LimitCode::MemoryBytes));
+        let mut acquiring = pin!(state.received_payloads.acquire(tenant.id, cost));
+        if let Some(permit) = acquiring.as_mut().now_or_never() {
+            return Ok(permit);
+        }
+        self.session
+            .tenant
+            .limits
+            .count_exceeded(LimitCode::MemoryBytes);
+        loop {
+            if let Ok(permit) = self
+                .serve_until(timeout(PERMIT_WAIT_MAX, &mut acquiring))
+                .await?
+            {
+                return Ok(permit);
+            }
+            // The packets in front may wait for this client, whose acknowledgements are behind its own packet.
+            let has_messages =
+                |outbound: &Outbound, _| outbound.queued_bytes() + outbound.lent_bytes() > 0;
+            if self.session.outbox.inspect(has_messages) {
+                return Err(too_many());
+            }
+        }
+    }
+
+    /// Waits until the stores may get so many more bytes of the tenant. The connection does its other work meanwhile.
+    async fn wait_for_storing_permit(&mut self, bytes: usize) -> Result<MemoryPermit, End> {
         let tenant = self.session.tenant.id;
         let (state, deadline) = (Arc::clone(&self.state), Instant::now() + PERMIT_WAIT_MAX);
-        let mut acquiring = pin!(budgets(&state).acquire(tenant, bytes));
+        let mut acquiring = pin!(state.storing_payloads.acquire(tenant, bytes));
         while Instant::now() < deadline {
             if let Ok(permit) = self
                 .write_during(timeout(CHECK_EVERY, &mut acquiring))
@@ -100,8 +126,7 @@ impl Serving {
             self.complete_ready()?;
             self.exchange_in_turns().await?;
         }
-        let text = "too many large messages of the tenant wait on this node";
-        Err(Refusal::new(ReasonCode::QuotaExceeded, text).into())
+        Err(too_many())
     }
 
     /// Reads until `unread` has `len` bytes. The connection does its other work in between, and lets others do theirs.
@@ -125,6 +150,39 @@ impl Serving {
         }
         Ok(())
     }
+}
+
+/// Counts a packet for the limit `memory_bytes` while it is being read.
+struct InTransit {
+    limits: Arc<TenantLimits>,
+    bytes: u64,
+}
+
+impl InTransit {
+    fn begin(limits: &Arc<TenantLimits>, len: usize) -> Self {
+        let (limits, bytes) = (Arc::clone(limits), len as u64);
+        limits.count_memory(0, bytes);
+        Self { limits, bytes }
+    }
+}
+
+impl Drop for InTransit {
+    fn drop(&mut self) {
+        self.limits.count_memory(self.bytes, 0);
+    }
+}
+
+/// What a packet takes of its tenant's budget, which has the same size for all. Under a lower `memory_bytes` it takes more, so that
+/// only so many bytes fit. One that is larger than the limit takes the whole budget.
+fn cost_of(len: usize, memory_bytes: Option<u64>) -> usize {
+    let budget = u64::from(RECEIVED_PAYLOAD_BYTES_MAX);
+    let cost = len as u64 * budget / memory_bytes.unwrap_or(budget).clamp(1, budget);
+    usize::try_from(cost).unwrap_or(usize::MAX)
+}
+
+fn too_many() -> End {
+    let text = "too many large messages of the tenant wait on this node";
+    Refusal::new(ReasonCode::QuotaExceeded, text).into()
 }
 
 fn too_large() -> End {

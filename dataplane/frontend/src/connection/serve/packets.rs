@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use bytes::Buf as _;
-use tessera_mqtt::{Packet, SMALL_PAYLOAD_BYTES_MAX};
+use tessera_mqtt::{Packet, SMALL_PAYLOAD_BYTES_MAX, packet_len};
 use tessera_session::{ClientAck, Event, Violation};
 
 use crate::clock::expiry_of;
@@ -57,10 +57,7 @@ impl Serving {
             }
             let unread_before = self.link.unread.len();
             let Some(packet) = self.link.decode()? else {
-                // The decoder takes a part of a packet only to skip it.
-                self.turn
-                    .note_refused_bytes(unread_before - self.link.unread.len());
-                if self.link.unread.len() > SMALL_PAYLOAD_BYTES_MAX {
+                if packet_len(&self.link.unread).is_some_and(|len| len > SMALL_PAYLOAD_BYTES_MAX) {
                     self.pass_on_acknowledgements();
                     return Ok(Some(Box::new(Step::ReadLargePacket)));
                 }

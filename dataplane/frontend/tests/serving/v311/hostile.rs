@@ -112,16 +112,16 @@ async fn a_will_on_a_topic_of_the_server_is_dropped_and_its_client_accepted() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn v3_mqtt_3_3_5_2_a_message_that_may_not_be_published_is_acknowledged_and_reaches_nobody() {
+async fn v3_mqtt_3_3_5_2_a_message_that_may_not_be_published_ends_its_connection_and_reaches_nobody()
+ {
     let harness = Harness::start().await;
     let mut watcher = Client::online(&harness, clean("watcher"), false).await;
     watcher.subscribe("$SYS/broker", AT_LEAST_ONCE).await;
-    for (first, answer) in [(0x32, 0x40), (0x34, 0x50)] {
+    for first in [0x32, 0x34] {
         let mut client = Client::online(&harness, clean("c"), false).await;
         let body = [&field("$SYS/broker")[..], &[0, 1], b"forged"].concat();
         client.send_bytes(&framed(first, &body)).await;
-        client.expect(&[answer, 2, 0, 1]).await;
-        client.expect_nothing().await;
+        client.expect_end().await;
     }
     watcher.expect_nothing().await;
 }

@@ -152,7 +152,8 @@ impl Wills<'_> {
             end: WillEnd::Dropped,
         };
         let partition = will.tenant.partition_of(client);
-        self.inbox.propose(partition, command).await.map(drop)
+        self.inbox.propose(partition, command).await?;
+        Ok(())
     }
 
     /// Removes a will: every receiver has it, or the policy does not allow it.
