@@ -180,14 +180,22 @@ async fn dead_letters_that_overflow_are_evicted_or_cannot_be_sent_again_are_coun
     letters.farewell().await;
     let mut worker = harness.connected(&consumer(ACME, 16)).await;
     let payload = "x".repeat(1_000);
-    limit(&harness, (LimitCode::QueueMessages, 9), OVERFLOWS[0]);
+    limit(
+        &harness,
+        (LimitCode::QueueMessages, 9),
+        QueueOverflow::DropOldest,
+    );
     for _ in 0..12 {
         worker.publish_acknowledged(&topic, &payload).await;
     }
     let full = backlog(&harness.frontend, ACME).await;
     assert_eq!((full.dead_letters, full.dropped), (9, 3));
 
-    limit(&harness, (LimitCode::SessionBytes, 8_000), OVERFLOWS[0]);
+    limit(
+        &harness,
+        (LimitCode::SessionBytes, 8_000),
+        QueueOverflow::DropOldest,
+    );
     let app = subscribed(&harness, &Hello::persistent(ACME, "app"), "app").await;
     app.farewell().await;
     publish_numbers(&mut device, "app", 0..1).await;
