@@ -81,6 +81,8 @@ async fn check_retained_copy_and_lost_session(rig: &Rig) {
         .subscribe("state/#", Qos::AtLeastOnce)
         .await
         .unwrap();
+    // By default, the bridge would wait for room.
+    rig.run("tenant set demo queue_overflow=drop_newest").await;
     // The first checks have left two.
     rig.run("quota set demo retained_messages=3 --reason test")
         .await;
