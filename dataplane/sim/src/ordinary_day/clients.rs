@@ -15,7 +15,7 @@ use crate::rng::Rng;
 
 const READING_BYTES: usize = 500;
 const STATE_BYTES: usize = 350;
-const PICTURE_BYTES: usize = 1_000;
+const PICTURE_BYTES: usize = 350;
 const PICTURES: usize = 60;
 /// Pause before a client connects again, and between two pictures.
 const PAUSE: Duration = Duration::from_millis(20);
