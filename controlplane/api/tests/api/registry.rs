@@ -69,7 +69,7 @@ async fn what_a_newer_version_set_is_kept_and_told_and_does_no_harm() {
     )
     .await;
     let tenant = rig.get(TENANT).expect(200).await;
-    assert_eq!(tenant.field("/settings/queue_overflow"), "drop_oldest");
+    assert_eq!(tenant.field("/settings/queue_overflow"), "wait");
 
     let sticky = json!({"settings": {"shared_subscription_strategy": "sticky"}});
     rig.patch(TENANT, &sticky).expect(200).await;
@@ -137,14 +137,14 @@ async fn a_database_of_before_comes_over_with_all_its_quotas_and_settings() {
             json!(5),
             json!(700),
             "override",
-            ["sticky", "drop_oldest"],
+            ["sticky", "wait"],
         ),
         (
             "beta",
             Value::Null,
             Value::Null,
             "plan",
-            ["round_robin", "drop_oldest"],
+            ["round_robin", "wait"],
         ),
         (
             "demo",

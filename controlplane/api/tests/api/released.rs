@@ -219,13 +219,16 @@ async fn start_on_recorded(release: &str) -> (Rig, Value) {
     start_on(release, dump.path()).await
 }
 
-/// No recorded tenant has chosen `refuse`, `live` or `off`. One that had any follows the default now, and so has new revisions.
+/// No recorded tenant has chosen `refuse`, `live`, `off` or `drop_oldest`. One that had any follows the default now, and so has new revisions.
 fn follow_defaults(tenant: &mut Value) {
     let settings = &mut tenant["settings"];
     let before = settings.clone();
     settings["over_rate"] = "wait".into();
     settings["integration_qos0"] = "queue".into();
     settings["event_log"] = "on".into();
+    if settings["queue_overflow"] == "drop_oldest" {
+        settings["queue_overflow"] = "wait".into();
+    }
     if *settings != before {
         let tenant = tenant.as_object_mut().unwrap();
         tenant.retain(|name, _| !["revision", "config_revision"].contains(&name.as_str()));
