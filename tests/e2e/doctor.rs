@@ -59,6 +59,7 @@ async fn all_commands_work_over_tls_and_the_doctor_names_what_is_wrong() {
         "policy for subscribing",
         "policy for publishing",
         "round trip",
+        "storage",
     ];
     assert_eq!(names.collect::<Vec<_>>(), expected);
 

@@ -25,6 +25,7 @@ mod figures;
 mod first_message;
 mod first_month;
 mod full_disk;
+mod full_tenant_warnings;
 mod http_messages;
 mod import;
 mod installation;

@@ -23,6 +23,7 @@ use crate::mail::smtp::SmtpServer;
 use crate::people::second_factor;
 use crate::request::audit::{Audit, Auditor};
 use crate::templates::{self, rollout};
+use crate::tenants::storage_mail::warn_of_full_storage;
 
 /// How often a control plane asks whether a job is due.
 const CLAIM_EVERY: Duration = Duration::from_secs(1);
@@ -38,6 +39,7 @@ enum Job {
     ResealSecondFactors,
     ResealIntegrations,
     CheckIntegrations,
+    WarnOfFullStorage,
     EnforceSpendLimits,
     CloseInvoices,
     FinishConversions,
@@ -48,13 +50,14 @@ enum Job {
 }
 
 impl Job {
-    const ALL: [Self; 13] = [
+    const ALL: [Self; 14] = [
         Self::EndOverrides,
         Self::PurgeDeletedTenants,
         Self::Prune,
         Self::ResealSecondFactors,
         Self::ResealIntegrations,
         Self::CheckIntegrations,
+        Self::WarnOfFullStorage,
         Self::EnforceSpendLimits,
         Self::CloseInvoices,
         Self::FinishConversions,
@@ -73,6 +76,7 @@ impl Job {
             Self::ResealSecondFactors => "reseal_second_factors",
             Self::ResealIntegrations => "reseal_integrations",
             Self::CheckIntegrations => "check_integrations",
+            Self::WarnOfFullStorage => "warn_of_full_storage",
             Self::EnforceSpendLimits => "enforce_spend_limits",
             Self::CloseInvoices => "close_invoices",
             Self::FinishConversions => "finish_conversions",
@@ -89,6 +93,7 @@ impl Job {
             Self::EndOverrides
             | Self::PurgeDeletedTenants
             | Self::CheckIntegrations
+            | Self::WarnOfFullStorage
             | Self::FinishConversions
             | Self::RollOutTemplates
             | Self::PushLabels
@@ -120,6 +125,7 @@ impl Job {
             Self::ResealSecondFactors => second_factor::reseal(tx, app).await,
             Self::ResealIntegrations => recovery::reseal(tx, app).await,
             Self::CheckIntegrations => alerts::check_integrations(tx, app).await,
+            Self::WarnOfFullStorage => warn_of_full_storage(tx, app).await,
             Self::EnforceSpendLimits => enforce_spend_limits(tx, app).await,
             Self::CloseInvoices => close_invoices(tx, app).await,
             Self::FinishConversions => converting::finish_repeated(tx).await,

@@ -51,6 +51,33 @@ test("an owner suspends a tenant, and no list shows it as healthy", async ({ pag
   await connect(login, "pump");
 });
 
+test("the overview names the queue that fills a tenant, and leads to its client", async ({
+  page,
+  customer,
+  platform,
+  connect,
+}) => {
+  const quotas = { session_bytes: { limit: 100_000 } };
+  await platform.patchQuotas(customer.tenant, { quotas }, { wait: "applied", ifMatch: "*" });
+  const login = await customer.addCredential("pump");
+  const keeper = await connect(login, "keeper", { clean: false, properties: { sessionExpiryInterval: 86_400 } });
+  await keeper.subscribeAsync("commands", { qos: 1 });
+  await keeper.endAsync();
+  const sender = await connect(login, "sender");
+  for (let sent = 0; sent < 40; sent++) sender.publish("commands", "x".repeat(4_000), { qos: 1 });
+
+  await expect
+    .poll(async () => (await platform.getTenantHealth(customer.tenant)).data.problems[0]?.kind, { timeout: 30_000 })
+    .toBe("publishers_waiting");
+  await page.goto(customer.path(""));
+  const notice = page.getByRole("alert").filter({ hasText: "Publishers are waiting" });
+  await expect(notice).toContainText(`tessera client delete ${customer.tenant} keeper`);
+  await expect(page.getByText("is offline, and its session expires in")).toBeVisible();
+  await expectAccessible(page);
+  await notice.getByRole("link", { name: "Open client" }).click();
+  await expect(page).toHaveURL(/client\?id=keeper/);
+});
+
 test("a tenant with undelivered messages is deleted only after they are given up", async ({
   page,
   customer,

@@ -17,7 +17,7 @@ mod sending;
 #[cfg(test)]
 mod tests;
 mod transfer;
-mod words;
+pub(crate) mod words;
 
 use self::evidence::Case;
 
@@ -159,6 +159,12 @@ pub fn explain_delivery(question: &Question, evidence: &Evidence) -> Explanation
         && let Some(loss) = transfer::last_loss(&case)
     {
         summary = format!("{summary} {loss}");
+    }
+    // Nor must publishers that wait.
+    if decisive.is_some_and(|check| check.name != "limits")
+        && let Some(full) = sending::full_storage(&case)
+    {
+        summary = format!("{summary} {}", full.detail);
     }
     let advice = decisive.and_then(|check| check.finding.advice.clone());
     let watch = || {

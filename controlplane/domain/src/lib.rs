@@ -13,7 +13,8 @@
 //! - [`labels`]: the labels of tenants and credentials. [`token`]: the tokens that the control plane signs.
 //! - [`integration`]: what is stored of an integration, and which worker runs it. [`integration_health`]: when its customer
 //!   gets an alert.
-//! - [`tenant_health`]: whether the messages of a tenant arrive, or something needs attention.
+//! - [`tenant_health`]: whether the messages of a tenant arrive, or something needs attention. [`advice`]: what its owners
+//!   are told then.
 //! - [`template`]: what a template contains, and how a tenant gets copies of that.
 //! - [`custom_domain`]: the host names of customers.
 //! - [`user`]: mail addresses, passwords, and the bounds of user sessions, links and attempts.
@@ -46,6 +47,7 @@
 //!   kept encrypted under the server key and the caller's own idempotency key.
 
 pub mod actor;
+pub mod advice;
 pub mod api_key;
 pub mod audit;
 pub mod backup;

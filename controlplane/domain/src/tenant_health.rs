@@ -1,18 +1,33 @@
 //! How healthy a tenant is, by what nodes and workers have last reported of it.
 
+use std::collections::BTreeMap;
 use std::time::Duration;
 
 use serde::Deserialize;
+use tessera_tenancy::LimitCode;
+use tessera_tenancy::findings::{
+    DeadLetters, EndingSessions, Fill, Finding, OldBacklog, Storage, WhenFull,
+};
 
 /// From this share of a limit on, in percent, a tenant is near it.
 pub const NEAR_PERCENT: i32 = 80;
-/// How long dropped messages, dead letters and exceeded limits count as a problem.
+/// How long dropped messages and exceeded limits count as a problem.
 pub const COUNTS_FOR: Duration = Duration::from_hours(1);
+/// The limits near which owners get a mail.
+pub const MAILED_LIMITS: [LimitCode; 2] = [LimitCode::SessionBytes, LimitCode::RetainedBytes];
+/// If usage falls and rises again, the next mail about that limit waits for so long after the last one.
+pub const MAIL_AGAIN_AFTER: Duration = Duration::from_hours(1);
+/// Messages find no room now if the limit was exceeded within this time. Nodes report that every five seconds.
+const FULL_FOR: Duration = Duration::from_secs(15);
+/// How long a session that has expired with messages is named. That outlasts a weekend.
+const EXPIRED_FOR: Duration = Duration::from_hours(3 * 24);
+/// How long a failed request of a webhook counts. While events wait, the next one comes within an hour.
+const WEBHOOK_FAILS_FOR: Duration = Duration::from_hours(2);
 /// An active integration is behind if a message has waited for longer.
 const BEHIND_AFTER: Duration = Duration::from_mins(1);
 /// The last check of an integration proves nothing once the next one is so late.
 const OVERDUE_AFTER: Duration = Duration::from_secs(15);
-/// Drops that are no problem: a client chooses when its messages and its session expire.
+/// Drops that a client has chosen. Nodes tell the sessions that end against its will apart: [`Reports::expired`].
 const CHOSEN_DROPS: [&str; 2] = ["expired", "session_ended"];
 /// Drops of messages that were invalid, or that the tenant's policies deny. Nothing was lost against its will.
 const REFUSALS: [&str; 2] = ["refused", "not_authorized"];
@@ -71,7 +86,6 @@ pub struct IntegrationCheck {
     overdue_ms: f64,
     /// It has lost messages, and has not recovered yet.
     is_dropping: bool,
-    dead_letter_age_ms: Option<f64>,
     /// The age of the oldest message that it is trying to deliver.
     waiting_age_ms: Option<f64>,
 }
@@ -93,6 +107,14 @@ impl IntegrationCheck {
     }
 }
 
+/// A finding of a node.
+#[derive(Debug, Clone, Deserialize)]
+pub struct AgedFinding {
+    finding: Finding,
+    /// Since it was reported.
+    age_ms: f64,
+}
+
 /// What is known of one tenant.
 #[derive(Debug, Clone, Default)]
 pub struct Reports {
@@ -108,8 +130,14 @@ pub struct Reports {
     pub connections: u64,
     /// The limits of which it uses [`NEAR_PERCENT`] or more.
     pub near_limits: Vec<String>,
-    /// The limits that it has exceeded within [`COUNTS_FOR`].
-    pub exceeded_limits: Vec<String>,
+    /// The limits that it has exceeded within [`COUNTS_FOR`], each with the milliseconds since the last time.
+    pub exceeded_limits: BTreeMap<String, f64>,
+    /// The limits of which it uses anything.
+    pub used_limits: Vec<String>,
+    /// The last finding about each thing that is wrong.
+    pub findings: Vec<AgedFinding>,
+    /// When all this was read, in Unix milliseconds.
+    pub now_ms: u64,
     /// All reasons for which nodes have dropped its messages within [`COUNTS_FOR`].
     pub drop_reasons: Vec<String>,
     /// One for each of its integrations.
@@ -142,12 +170,19 @@ impl Reports {
             || self.count(CheckedState::NoWorker, reporters) > 0
             || self.is_integration_dropping()
             || self.losses().next().is_some()
+            || self.full().is_some()
+            || self.expired_within(COUNTS_FOR).is_some()
     }
 
     fn needs_attention(&self, reporters: Reporters) -> bool {
         self.count(CheckedState::Active, reporters) < self.integrations.len()
             || self.is_integration_behind(reporters)
-            || self.has_dead_letters()
+            || self.old_backlog().is_some()
+            || self.dead_letters().is_some()
+            || self.filling().next().is_some()
+            || self.expiring().is_some()
+            || self.expired().is_some()
+            || self.failing_webhooks().next().is_some()
             || !self.near_limits.is_empty()
             || !self.exceeded_limits.is_empty()
             || self.refusals().next().is_some()
@@ -177,11 +212,108 @@ impl Reports {
         self.integrations.iter().any(|one| one.is_dropping)
     }
 
-    /// Whether an integration has made a dead letter within [`COUNTS_FOR`].
-    pub fn has_dead_letters(&self) -> bool {
-        let all = self.integrations.iter();
-        all.filter_map(|one| one.dead_letter_age_ms)
-            .any(|age| age < millis(COUNTS_FOR))
+    /// The limits on stored messages of which much is used, the fullest first.
+    pub fn fills(&self) -> impl Iterator<Item = &Fill> {
+        let all = self.storage().into_iter().flat_map(|of| &of.fills);
+        all.filter(|fill| match fill.is_of_retained() {
+            true => self.uses(LimitCode::RetainedBytes),
+            false => self.uses(LimitCode::SessionBytes),
+        })
+    }
+
+    /// The one at which messages find no room now.
+    pub fn full(&self) -> Option<&Fill> {
+        self.fills().find(|fill| {
+            let age_ms = self.exceeded_limits.get(&fill.limit);
+            age_ms.is_some_and(|age_ms| *age_ms < millis(FULL_FOR))
+        })
+    }
+
+    /// Whether publishers wait or are refused at that one.
+    pub fn holds_publishers(&self) -> bool {
+        self.full()
+            .is_some_and(|fill| fill.when_full != WhenFull::Drops)
+    }
+
+    /// The other ones of which [`NEAR_PERCENT`] or more is used.
+    pub fn filling(&self) -> impl Iterator<Item = &Fill> {
+        let (full, percent_min) = (self.full(), u64::from(NEAR_PERCENT.unsigned_abs()));
+        self.fills()
+            .filter(move |fill| fill.percent() >= percent_min && Some(*fill) != full)
+    }
+
+    /// The dead letters that remain, however old they are.
+    pub fn dead_letters(&self) -> Option<&DeadLetters> {
+        self.queues()?.dead_letters.as_ref()
+    }
+
+    /// A backlog whose oldest message has waited for more than a minute, whatever its worker says.
+    pub fn old_backlog(&self) -> Option<&OldBacklog> {
+        let backlog = self.queues()?.oldest_backlog.as_ref()?;
+        let age = Duration::from_millis(self.now_ms.saturating_sub(backlog.since_ms));
+        (age > BEHIND_AFTER).then_some(backlog)
+    }
+
+    /// The offline sessions with messages that expire within a day.
+    pub fn expiring(&self) -> Option<&EndingSessions> {
+        self.queues()?.expiring.as_ref()
+    }
+
+    /// The sessions that have last expired with messages, if that was lately.
+    pub fn expired(&self) -> Option<&EndingSessions> {
+        self.expired_within(EXPIRED_FOR)
+    }
+
+    /// The names of the event webhooks whose last request has failed.
+    pub fn failing_webhooks(&self) -> impl Iterator<Item = &str> {
+        self.findings_within(WEBHOOK_FAILS_FOR)
+            .filter_map(|finding| {
+                let Finding::Webhook {
+                    name,
+                    is_failing: true,
+                    ..
+                } = finding
+                else {
+                    return None;
+                };
+                Some(name.as_str())
+            })
+    }
+
+    fn expired_within(&self, time: Duration) -> Option<&EndingSessions> {
+        self.findings_within(time).find_map(|finding| {
+            let Finding::Expired(sessions) = finding else {
+                return None;
+            };
+            Some(sessions)
+        })
+    }
+
+    fn storage(&self) -> Option<&Storage> {
+        self.findings.iter().find_map(|aged| {
+            let Finding::Storage(storage) = &aged.finding else {
+                return None;
+            };
+            Some(storage)
+        })
+    }
+
+    /// A new leader reports no findings of a tenant that stores nothing, so those of the former one end with the usage.
+    fn queues(&self) -> Option<&Storage> {
+        self.storage()
+            .filter(|_| self.uses(LimitCode::SessionBytes))
+    }
+
+    fn uses(&self, limit: LimitCode) -> bool {
+        self.used_limits.iter().any(|name| name == limit.name())
+    }
+
+    fn findings_within(&self, time: Duration) -> impl Iterator<Item = &Finding> {
+        let recent = self
+            .findings
+            .iter()
+            .filter(move |aged| aged.age_ms < millis(time));
+        recent.map(|aged| &aged.finding)
     }
 
     /// Whether an active integration has a message that has waited for more than a minute.
@@ -230,13 +362,70 @@ mod tests {
             ("overdue_ms", json!(15_000), Healthy),
             ("overdue_ms", json!(15_001), Warning),
             ("is_dropping", json!(true), Failing),
-            ("dead_letter_age_ms", json!(3_599_999), Warning),
-            ("dead_letter_age_ms", json!(3_600_000), Healthy),
             ("waiting_age_ms", json!(60_000), Healthy),
             ("waiting_age_ms", json!(60_001), Warning),
         ] {
             let reports = with_integration(member, value.clone());
             assert_eq!(reports.severity(SERVING), expected, "{member}: {value}");
+        }
+    }
+
+    const HOUR_MS: u64 = 3_600_000;
+
+    fn with_finding(finding: &Value, age_ms: u64) -> Reports {
+        let aged = json!({"finding": finding, "age_ms": age_ms});
+        Reports {
+            findings: vec![serde_json::from_value(aged).unwrap()],
+            used_limits: vec!["session_bytes".to_owned()],
+            now_ms: 100_000,
+            ..Reports::default()
+        }
+    }
+
+    #[test]
+    fn a_tenant_is_not_healthy_while_messages_are_missing() {
+        let session = json!({"client_id": "c", "messages": 1, "at_ms": 2, "others": 0});
+        let mut expired = session.clone();
+        expired["of"] = json!("expired");
+        let letters = json!({"of": "storage", "dead_letters": {"integration": "db", "messages": 1, "others": 0}});
+        let backlog = |since_ms| json!({"of": "storage", "oldest_backlog": {"integration": "db", "since_ms": since_ms}});
+        let id = tessera_tenancy::ObjectId::from_bytes([1; 16]);
+        let webhook = json!({"of": "webhook", "id": id, "name": "w", "is_failing": true});
+        for (finding, age_ms, expected) in [
+            (&letters, 1_000 * HOUR_MS, Warning),
+            (&backlog(40_000), 0, Healthy),
+            (&backlog(39_999), 0, Warning),
+            (&json!({"of": "storage", "expiring": session}), 0, Warning),
+            (&expired, 0, Failing),
+            (&expired, 62 * HOUR_MS, Warning),
+            (&expired, 72 * HOUR_MS, Healthy),
+            (&webhook, HOUR_MS, Warning),
+            (&webhook, 2 * HOUR_MS, Healthy),
+            (&json!({"of": "a later kind"}), 0, Healthy),
+        ] {
+            let severity = with_finding(finding, age_ms).severity(SERVING);
+            assert_eq!(severity, expected, "{finding} {age_ms}");
+        }
+        let mut emptied = with_finding(&letters, 0);
+        emptied.used_limits.clear();
+        assert_eq!(emptied.severity(SERVING), Healthy);
+    }
+
+    #[test]
+    fn publishers_wait_only_while_nodes_keep_reporting_the_limit() {
+        for (usage, when_full, exceeded_ms, expected) in [
+            (79, "waits", None, (Healthy, false)),
+            (80, "waits", None, (Warning, false)),
+            (99, "waits", Some(14_999.0), (Failing, true)),
+            (99, "waits", Some(15_000.0), (Warning, false)),
+            (99, "drops", Some(0.0), (Failing, false)),
+        ] {
+            let fill = json!({"limit": "session_bytes", "value": 100, "usage": usage, "when_full": when_full});
+            let mut reports = with_finding(&json!({"of": "storage", "fills": [fill]}), 0);
+            let exceeded = exceeded_ms.map(|age_ms| ("session_bytes".to_owned(), age_ms));
+            reports.exceeded_limits.extend(exceeded);
+            let found = (reports.severity(SERVING), reports.holds_publishers());
+            assert_eq!(found, expected, "{fill} {exceeded_ms:?}");
         }
     }
 

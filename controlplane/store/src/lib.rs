@@ -126,6 +126,7 @@ mod write_budgets;
 
 mod connect;
 mod convert;
+mod findings;
 mod pooler;
 mod tenant_health;
 mod tenant_search;
@@ -153,6 +154,7 @@ pub use credential_writes::{
 pub use credentials::{CertificateRow, CredentialRef, CredentialRow, PasswordRow, SecretRow};
 pub use deletions::{DeletionRow, ErasureRow};
 pub use error::StoreError;
+pub use findings::DueWarnings;
 pub use forwarded::ForwardedRequest;
 pub use idempotency::{Claim, StoredResponse};
 pub use identity_providers::{IdentityOwner, IdentityRow, ProviderRow, ProviderSettings};

@@ -95,6 +95,11 @@ impl Tx {
             Report::Usage { tenants } => {
                 self.note_usage(tenants).await?;
                 self.order_drop_counts(tenants).await?;
+                self.end_storage_warnings(tenants).await?;
+                Ok(Vec::new())
+            }
+            Report::Findings { findings } => {
+                self.note_findings(findings).await?;
                 Ok(Vec::new())
             }
             Report::CredentialUses { uses } => {

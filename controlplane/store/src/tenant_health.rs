@@ -77,7 +77,8 @@ impl Tx {
             r#"select found_id as "id!", found_slug as "slug!", is_stopped_by_operator as "is_stopped_by_operator!",
                 is_suspended_by_owner as "is_suspended_by_owner!", is_at_own_limit as "is_at_own_limit!", rollout_error,
                 connections as "connections!", near_limits as "near_limits!", exceeded_limits as "exceeded_limits!",
-                drop_reasons as "drop_reasons!", checks as "checks!"
+                drop_reasons as "drop_reasons!", checks as "checks!", used_limits as "used_limits!", findings as "findings!",
+                read_at_ms as "read_at_ms!"
             from tessera_tenant_reports($1, $2, $3)"#,
             ids,
             NEAR_PERCENT,
@@ -95,7 +96,10 @@ impl Tx {
                     template_error: row.rollout_error,
                     connections: unsigned(row.connections)?,
                     near_limits: row.near_limits,
-                    exceeded_limits: row.exceeded_limits,
+                    exceeded_limits: from_json(row.exceeded_limits, "exceeded limits")?,
+                    used_limits: row.used_limits,
+                    findings: from_json(row.findings, "findings of nodes")?,
+                    now_ms: unsigned(row.read_at_ms)?,
                     drop_reasons: row.drop_reasons,
                     integrations: from_json(row.checks, "checks of integrations")?,
                 },

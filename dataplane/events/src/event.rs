@@ -56,6 +56,23 @@ pub enum Event {
         /// Why: `expired`, `clean_start` or `disconnected`.
         reason: &'static str,
     },
+    /// An offline session with queued messages expires within a day.
+    SessionExpiring {
+        /// The client identifier of the device.
+        client_id: String,
+        /// How many messages wait for it.
+        count: u64,
+        /// How long the session still stays.
+        expiry_seconds: u64,
+    },
+    /// A session has expired, and its queued messages are lost.
+    SessionExpired {
+        /// The client identifier of the device. `None` stands for the rest, if many sessions expire at once.
+        #[serde(skip_serializing_if = "Option::is_none")]
+        client_id: Option<String>,
+        /// How many messages are lost.
+        count: u64,
+    },
     /// A subscription was refused.
     SubscriptionRefused {
         /// Who asked for it.
@@ -97,9 +114,16 @@ pub enum Event {
         usage: u64,
         /// 80, 95 or 100.
         percent: u16,
-        /// For the limit of a queue: the client identifier, or the filter of the shared subscription.
+        /// For a limit on queues, the largest one: the client identifier, the filter of the shared subscription, or `backlog`
+        /// or `dead_letters` of `integration`.
         #[serde(skip_serializing_if = "Option::is_none")]
         queue: Option<String>,
+        /// The name of the integration that this queue belongs to.
+        #[serde(skip_serializing_if = "Option::is_none")]
+        integration: Option<String>,
+        /// For a limit on all stored messages: what happens when it is reached.
+        #[serde(skip_serializing_if = "Option::is_none")]
+        explanation: Option<String>,
     },
     /// A spend limit of the tenant or of its organization has reached 50, 80 or 100 percent.
     SpendReached(SpendReached),
@@ -186,6 +210,8 @@ impl Event {
             Self::ConnectionRefused(_) => "tessera.connection.refused.v1",
             Self::SessionBegun { .. } => "tessera.session.begun.v1",
             Self::SessionEnded { .. } => "tessera.session.ended.v1",
+            Self::SessionExpiring { .. } => "tessera.session.expiring.v1",
+            Self::SessionExpired { .. } => "tessera.session.expired.v1",
             Self::SubscriptionRefused { .. } => "tessera.subscription.refused.v1",
             Self::PublishRefused { .. } => "tessera.publish.refused.v1",
             Self::LimitReached { .. } => "tessera.limit.reached.v1",
@@ -222,7 +248,10 @@ impl Event {
             Self::ConnectionRefused(refused) => {
                 Some(&*refused.client_id).filter(|client_id| !client_id.is_empty())
             }
-            Self::LimitReached { .. }
+            // These two are not in the order of the client's own events.
+            Self::SessionExpiring { .. }
+            | Self::SessionExpired { .. }
+            | Self::LimitReached { .. }
             | Self::LimitUsage { .. }
             | Self::SpendReached(_)
             | Self::IntegrationFailing(_)

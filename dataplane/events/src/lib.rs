@@ -13,6 +13,7 @@
 //!   anybody want events?" costs two reads of memory.
 //! - [`EventCollector`]: who gets events. To add one, implement it and name it where the node starts.
 //! - [`LogEvent`]: an event that went through a tenant's event log instead. [`LogReaders`]: who gets those.
+//! - [`Findings`]: what the control plane must learn for the health of tenants, such as a webhook that fails.
 //!
 //! # Invariants
 //! - Reporting never waits: not for the network, and not for another tenant.
@@ -23,6 +24,7 @@
 mod collector;
 mod envelope;
 mod event;
+mod findings;
 mod log;
 mod logged;
 mod message;
@@ -32,6 +34,7 @@ mod webhooks;
 
 pub use collector::{EventCollector, Events, Occurrence, Sampled, TenantEvents};
 pub use event::{Device, EndedBy, Event, RefusedConnection, SHORT_TEXT_MAX, short_text};
+pub use findings::Findings;
 pub use log::LogCollector;
 pub use logged::{LogEvent, LogReaders};
 pub use refused::{LISTED_MAX, MERGED_FOR, RefusedConnections};

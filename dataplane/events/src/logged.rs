@@ -184,6 +184,8 @@ mod tests {
             usage: 8,
             percent: 80,
             queue: None,
+            integration: None,
+            explanation: None,
         };
         let stored = LogEvent::of_data(TENANT, 42, 1_000, event.type_name(), &event.data());
         assert_eq!(

@@ -30,10 +30,11 @@ use tokio_util::sync::CancellationToken;
 
 use crate::collector::{EventCollector, Occurrence};
 use crate::envelope::Envelope;
+use crate::findings::Findings;
 use crate::logged::LogReaders as _;
 use crate::message::encode;
 
-use self::history::Histories;
+use self::history::{Histories, History};
 use self::post::{Request, date_ms};
 use self::queue::Queue;
 use self::sender::Sender;
@@ -59,6 +60,7 @@ struct Shared {
     last_id: AtomicU64,
     queues: Mutex<HashMap<WebhookKey, Arc<Queue>>>,
     histories: Histories,
+    findings: Findings,
     /// Bytes in all queues.
     bytes: AtomicUsize,
     dropped: AtomicU64,
@@ -85,11 +87,18 @@ impl Webhooks {
             last_id: AtomicU64::new(0),
             queues: Mutex::default(),
             histories: Histories::default(),
+            findings: Findings::default(),
             bytes: AtomicUsize::new(0),
             dropped: AtomicU64::new(0),
             accepted: AtomicU64::new(0),
             failed: AtomicU64::new(0),
         }))
+    }
+
+    /// Which webhooks fail, and which work again.
+    #[must_use]
+    pub fn findings(&self) -> Findings {
+        self.0.findings.clone()
     }
 
     /// The last requests of this process to a webhook, the newest first.
@@ -111,6 +120,9 @@ impl Webhooks {
         let event = envelope.encode(&serde_json::Map::new());
         let request =
             Request::new(self.0.next_id(), webhook.format, &[event]).within(bounds::TEST_TIME_MAX);
+        // Another node may have reported a failure, which a successful test must end.
+        let forget = |history: &mut History| history.is_reported_working = false;
+        self.0.histories.with((tenant, id), forget);
         let attempt = self.0.attempt((tenant, id), &webhook, &request).await;
         if attempt.error.is_none() {
             self.end_pause(tenant, id);

@@ -5,12 +5,14 @@
 //!
 //! `totals` reads what a tenant has in the stores. `event_counts` sends tenants periodic events with their message counts.
 //! `meter_reader` reads what they have used, for their history and their bills. `queue_incidents` reports stored queues that
-//! fill up or lose messages. `idle` releases the tenants that are not used any more, and measures those that are not loaded.
+//! fill up or lose messages, and `storage` finds those that owners must hear of.
+//! `idle` releases the tenants that are not used any more, and measures those that are not loaded.
 
 pub(crate) mod event_counts;
 mod idle;
 pub(crate) mod meter_reader;
 mod queue_incidents;
+mod storage;
 pub(crate) mod totals;
 
 use std::collections::{BTreeMap, HashMap, VecDeque};
@@ -18,15 +20,16 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use parking_lot::Mutex;
-use tessera_events::Event;
+use tessera_events::{Event, Findings};
 use tessera_limits::{PerRate, TenantLimits, TenantRate, per_second};
 use tessera_shard::ReadError;
+use tessera_tenancy::findings::{Fill, NamedQueue};
 use tessera_tenancy::{LIMITS, LimitCode, LimitUsage, TenantId, TenantUsage};
 
 use self::idle::IdleTenants;
 use self::queue_incidents::IncidentReporter;
+use self::storage::StorageWatch;
 use crate::counts::TenantCounts;
-use crate::event_log::log_bounds;
 use crate::metrics::DropReason;
 use crate::state::FrontendState;
 
@@ -40,6 +43,8 @@ const QUIET_PER_ROUND: usize = 256;
 const REPORT_EVERY: Duration = Duration::from_secs(60);
 /// Tenants that are reported sooner in one round. So a node with few busy tenants reports every change.
 const EARLY_REPORTS_PER_ROUND: usize = 16;
+/// Rounds after which tenants that are gone are forgotten.
+const FORGET_EVERY: usize = 64;
 /// Tenants that are measured before other tasks run.
 const TENANTS_PER_TURN: usize = 16;
 
@@ -59,6 +64,7 @@ pub struct UsageMeter {
     measured_at: Duration,
     reports: UsageReports,
     incidents: IncidentReporter,
+    storage: StorageWatch,
 }
 
 /// What was measured and is not reported yet: at most one entry for each tenant. Cheap to clone.
@@ -105,6 +111,7 @@ impl UsageMeter {
             measured_at: Duration::ZERO,
             reports: UsageReports::default(),
             incidents: IncidentReporter::default(),
+            storage: StorageWatch::default(),
         }
     }
 
@@ -113,13 +120,17 @@ impl UsageMeter {
         self.reports.clone()
     }
 
+    /// Where the findings about stored messages are taken from.
+    pub fn findings(&self) -> Findings {
+        self.storage.findings.clone()
+    }
+
     /// One round. A rate is the average since the round before.
     pub async fn measure(&mut self) {
         let now = self.state.clock.now();
         let time = now.saturating_sub(std::mem::replace(&mut self.measured_at, now));
-        for (limits, warning) in self.incidents.report(&self.state).await {
-            self.tell(&limits, warning);
-        }
+        let findings = &self.storage.findings;
+        self.incidents.report(&self.state, findings).await;
         let mut tenants = self.state.limits.directory().tenants();
         // In a fixed order, so that each gets its turn, and a simulation is repeatable.
         tenants.sort_unstable_by_key(|limits| limits.tenant());
@@ -139,6 +150,9 @@ impl UsageMeter {
         }
         self.measure_idle().await;
         self.release_idle().await;
+        if self.round.is_multiple_of(FORGET_EVERY) {
+            self.storage.forget_foreign(&self.state).await;
+        }
         self.state.metrics.tenants_loaded.set(self.seen.len());
     }
 
@@ -180,6 +194,10 @@ impl UsageMeter {
                 // Figures of a remote store were asked for just now. They are there in the next round.
                 Err(_unknown) => seen.was_active = true,
             }
+            match seen.used {
+                Some(_) => self.storage.watch(&self.state, limits),
+                None => self.storage.forget(limits.tenant()),
+            }
         }
         let used = self.take_due(seen).map(by_name);
         if used.is_some() || !exceeded.is_empty() || !dropped.is_empty() {
@@ -214,7 +232,9 @@ impl UsageMeter {
         if !self.state.inbox.leads_tenant(limits.tenant()) {
             return Ok(None);
         }
-        let totals = self.state.totals(limits.tenant())?;
+        let mut totals = self.state.totals(limits.tenant())?;
+        let [.., (_, retained_messages), (_, retained_bytes)] = &mut totals;
+        *retained_bytes = storage::counted_retained(limits, *retained_bytes, *retained_messages);
         let rates = TenantRate::ALL.map(TenantRate::code).into_iter().zip(rates);
         let used = totals
             .into_iter()
@@ -243,14 +263,14 @@ impl UsageMeter {
             if level > told
                 && let (Some(percent), Some(value)) = (level, value_of(limits, code))
             {
-                let event = Event::LimitUsage {
-                    limit: code.name(),
+                let fill = Fill {
+                    limit: code.name().to_owned(),
                     value,
                     usage,
-                    percent,
                     queue: None,
+                    when_full: storage::when_full(limits.read(|_, set| set.queue_overflow)),
                 };
-                self.tell(limits, event);
+                self.tell_level(limits, code, percent, fill);
             }
             let kept = told.min(level_of(percent.saturating_add(LEVEL_MARGIN)));
             levels.extend(level.max(kept).map(|level| (code, level)));
@@ -260,21 +280,42 @@ impl UsageMeter {
         }
     }
 
-    /// Measuring does not wait for the tenant's log. If that does not take the event, the collectors get it.
-    fn tell(&self, limits: &TenantLimits, event: Event) {
+    /// The event of a limit on all stored messages also says what happens at it, and names the largest queue.
+    fn tell_level(&self, limits: &TenantLimits, code: LimitCode, percent: u16, mut fill: Fill) {
         let (state, tenant) = (Arc::clone(&self.state), limits.tenant());
+        let is_enforced = limits.read(|values, _| values.get(code).is_some());
+        let is_explained =
+            is_enforced && [LimitCode::SessionBytes, LimitCode::RetainedBytes].contains(&code);
+        if !is_explained || fill.is_of_retained() {
+            return state.warn_tenant(tenant, usage_event(code, percent, &fill, is_explained));
+        }
+        self.state.detach(async move {
+            let search = Box::pin(storage::largest_queue(&state, tenant));
+            if let Some(found) = state.shutdown.run_until_cancelled(search).await {
+                // A warning without the name is better than none.
+                fill.queue = found.unwrap_or_default();
+                state.warn_tenant(tenant, usage_event(code, percent, &fill, true));
+            }
+        });
+    }
+}
+
+impl FrontendState {
+    /// Measuring does not wait for the tenant's log. If that does not take the event, the collectors get it.
+    fn warn_tenant(self: &Arc<Self>, tenant: TenantId, event: Event) {
+        let state = Arc::clone(self);
         // The copy of the log could lack the event, and give its sequence number to another one.
         let is_being_copied = !tenant.is_spread()
             && state
                 .config
                 .tenant(tenant)
                 .is_some_and(|record| record.is_converting);
-        if is_being_copied || log_bounds(limits).is_none() {
+        if is_being_copied || !state.is_log_configured(tenant) {
             return state
                 .events
                 .report(tenant, state.environment.date_ms(), event);
         }
-        self.state.detach(async move {
+        self.detach(async move {
             if state.note_event(tenant, event.clone()).await.is_err() {
                 state
                     .events
@@ -342,6 +383,23 @@ impl LastMeasurement {
             (code, count.saturating_sub(before))
         });
         new.filter(|(_, more)| *more > 0).collect()
+    }
+}
+
+fn usage_event(code: LimitCode, percent: u16, fill: &Fill, is_explained: bool) -> Event {
+    let queue = fill.queue.as_ref();
+    Event::LimitUsage {
+        limit: code.name(),
+        value: fill.value,
+        usage: fill.usage,
+        percent,
+        queue: queue.map(|queue| match queue {
+            NamedQueue::Session(name) | NamedQueue::Share(name) => name.clone(),
+            NamedQueue::Backlog(_) => "backlog".to_owned(),
+            NamedQueue::DeadLetters(_) => "dead_letters".to_owned(),
+        }),
+        integration: queue.and_then(NamedQueue::integration).map(str::to_owned),
+        explanation: is_explained.then(|| fill.outlook()),
     }
 }
 

@@ -49,6 +49,7 @@ mod error;
 mod event_requests;
 mod events;
 mod figures;
+mod findings;
 mod histogram;
 mod identity;
 mod load;

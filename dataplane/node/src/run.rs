@@ -217,7 +217,8 @@ impl Node {
         );
         self.start_clean_up(&frontend, &reporter, &tasks);
         let (meter, every) = (frontend.usage_meter(), options.delays.measure_usage_every);
-        tasks.spawn_until_stop(usage::report(meter, reporter.clone(), every));
+        let found = [meter.findings(), collectors.webhooks().findings()];
+        tasks.spawn_until_stop(usage::report(meter, found, reporter.clone(), every));
         tasks.spawn_until_stop(credential_uses::report(frontend.clone(), reporter.clone()));
         tasks.spawn(collectors.report_refused(reporter, self.clock.date(), tasks.stop.clone()));
         let (folder, clock) = (options.data_dir.clone(), self.clock.clone());

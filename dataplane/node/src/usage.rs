@@ -1,16 +1,23 @@
-//! Reports what tenants use of their limits to the control plane.
+//! Reports what tenants use of their limits, and the findings about them, to the control plane.
 
 use std::time::Duration;
 
+use tessera_events::Findings;
 use tessera_frontend::UsageMeter;
 use tessera_tenancy::Report;
 use tokio::sync::Notify;
 use tracing::debug;
 
 use crate::control_plane::Reporter;
+use crate::findings;
 
 /// Never returns. Measuring goes on while the control plane does not answer, because tenants get events from it.
-pub(crate) async fn report(mut meter: UsageMeter, reporter: Reporter, measure_every: Duration) {
+pub(crate) async fn report(
+    mut meter: UsageMeter,
+    found: [Findings; 2],
+    reporter: Reporter,
+    measure_every: Duration,
+) {
     let (reports, measured) = (meter.reports(), Notify::new());
     let measuring = async {
         loop {
@@ -29,5 +36,6 @@ pub(crate) async fn report(mut meter: UsageMeter, reporter: Reporter, measure_ev
             }
         }
     };
-    tokio::join!(measuring, reporting);
+    let [one, other] = found.map(|pending| findings::report(pending, reporter.clone()));
+    tokio::join!(measuring, reporting, one, other);
 }

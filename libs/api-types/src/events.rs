@@ -83,11 +83,11 @@ pub struct EventData {
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schema(nullable = false)]
     pub reason: Option<String>,
-    /// `connection.refused` and `integration.*`: what has happened, and what to do.
+    /// `connection.refused`, `limit.usage` and `integration.*`: what has happened, and what to do.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schema(nullable = false)]
     pub explanation: Option<String>,
-    /// `session.begun`: how long the session lasts without a connection.
+    /// `session.begun`: how long the session lasts without a connection. `session.expiring`: how long it still does.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schema(format = Int64, nullable = false)]
     pub expiry_seconds: Option<u32>,
@@ -111,6 +111,11 @@ pub struct EventData {
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schema(nullable = false)]
     pub usage: Option<u64>,
+    /// `limit.usage` of queues: the largest one. It is a client identifier, the filter of a shared subscription, or, with
+    /// `integration`, `backlog` or `dead_letters`.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schema(nullable = false)]
+    pub queue: Option<String>,
     /// `limit.usage` and `spend.reached`: the share that was reached.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schema(nullable = false)]
@@ -127,7 +132,7 @@ pub struct EventData {
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schema(nullable = false)]
     pub stopped: Option<bool>,
-    /// `integration.*`: the name of the integration.
+    /// `integration.*` and `limit.usage`: the name of the integration.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schema(nullable = false)]
     pub integration: Option<String>,

@@ -225,7 +225,8 @@ pub use tenant_details::{
     NewTenant, SuspensionCause, TenantChange, TenantDefinition, TenantDetails, TenantStatus,
 };
 pub use tenant_health::{
-    HealthProblem, HealthProblemKind, HealthState, TenantHealth, UndeliveredMessages,
+    HealthProblem, HealthProblemKind, HealthQueue, HealthQueueKind, HealthState, TenantHealth,
+    UndeliveredMessages,
 };
 pub use tessera_tenancy::TenantSettings;
 pub use tessera_tenancy::registry::choices::*;

@@ -31,10 +31,10 @@ pub struct TenantHealth {
 #[serde(rename_all = "snake_case")]
 #[non_exhaustive]
 pub enum HealthState {
-    /// Messages do not arrive or were lost lately, or its template cannot be applied.
+    /// Messages do not arrive or were lost lately, publishers wait for room, or its template cannot be applied.
     Failing,
-    /// It is near a limit or has exceeded one, messages were refused, an integration has made dead letters, is behind, paused or
-    /// not confirmed yet, or its owner has suspended it.
+    /// It is near a limit or has exceeded one, messages were refused, an integration has dead letters, is behind, paused or
+    /// not confirmed yet, a webhook fails, a session with messages expires, or its owner has suspended it.
     Warning,
     /// It has no problem.
     Healthy,
@@ -51,6 +51,42 @@ pub struct HealthProblem {
     pub kind: HealthProblemKind,
     /// What is wrong, in words for people.
     pub detail: String,
+    /// What ends it, with the command if there is one.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schema(nullable = false)]
+    pub advice: Option<String>,
+    /// The queue that it is about. For storage that fills up, that is the largest one.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schema(nullable = false)]
+    pub queue: Option<HealthQueue>,
+}
+
+/// The queue that a problem is about.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+#[non_exhaustive]
+pub struct HealthQueue {
+    /// Whose it is.
+    pub kind: HealthQueueKind,
+    /// The client identifier, the filter of the shared subscription, or the name of the integration.
+    pub name: String,
+}
+
+/// Whose queue a problem is about. More kinds may come in v1.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+#[serde(rename_all = "snake_case")]
+#[non_exhaustive]
+pub enum HealthQueueKind {
+    /// That of a client's session.
+    Client,
+    /// That of a shared subscription.
+    SharedSubscription,
+    /// The backlog of an integration.
+    Backlog,
+    /// The dead letters of an integration.
+    DeadLetters,
+    /// A kind that this version of the library does not know. The server never sends it.
+    #[serde(other)]
+    Unknown,
 }
 
 /// What a problem of a tenant is about. More kinds may come in v1.
@@ -68,7 +104,7 @@ pub enum HealthProblemKind {
     NoWorker,
     /// Integrations cannot deliver.
     IntegrationFailing,
-    /// Messages were dropped in the last hour. Refused messages, and messages and sessions that expire, do not count.
+    /// Messages were dropped in the last hour. Refused and expired messages, and those of ended sessions, do not count.
     Dropping,
     /// Its template cannot be applied.
     TemplateError,
@@ -76,9 +112,9 @@ pub enum HealthProblemKind {
     LimitExceeded,
     /// Messages were refused in the last hour, because they were invalid or its policies deny them.
     MessagesRefused,
-    /// The target of an integration has rejected messages in the last hour.
+    /// The target of an integration has rejected messages, and they are neither sent again nor deleted yet.
     DeadLetters,
-    /// An integration delivers, but its oldest message has waited for more than a minute.
+    /// The oldest message of an integration has waited for more than a minute.
     IntegrationBehind,
     /// Integrations are paused.
     IntegrationPaused,
@@ -86,6 +122,16 @@ pub enum HealthProblemKind {
     IntegrationUnconfirmed,
     /// It uses 80 percent or more of a limit that nodes measure.
     NearLimit,
+    /// Its storage is full, so publishers wait. They are refused instead if it has chosen that.
+    PublishersWaiting,
+    /// Its queues or retained messages use 80 percent or more of a limit.
+    StorageFilling,
+    /// An offline session with messages expires within a day.
+    SessionExpiring,
+    /// A session has expired with messages in the last three days.
+    SessionExpired,
+    /// The last request to an event webhook has failed.
+    WebhookFailing,
     /// A kind that this version of the library does not know. The server never sends it.
     #[serde(other)]
     Unknown,
@@ -118,8 +164,20 @@ impl TenantHealth {
 }
 
 impl HealthProblem {
-    /// With these fields.
+    /// Without advice and queue.
     pub const fn new(kind: HealthProblemKind, detail: String) -> Self {
-        Self { kind, detail }
+        Self {
+            kind,
+            detail,
+            advice: None,
+            queue: None,
+        }
+    }
+}
+
+impl HealthQueue {
+    /// With these fields.
+    pub const fn new(kind: HealthQueueKind, name: String) -> Self {
+        Self { kind, name }
     }
 }

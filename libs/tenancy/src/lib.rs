@@ -13,7 +13,7 @@
 //! - [`login`]: the ways to log in besides generated secrets, as they are stored.
 //! - [`history`]: revisions, and how one history of changes is distinguished from another.
 //! - [`change`]: what the control plane pushes and how a frame is signed. `encoded_change`: the same as JSON, divided into frames.
-//! - [`report`]: what nodes report to it. [`NodeRequest`]: what it asks them to do. [`backup`]: its requests for backups.
+//! - [`report`]: what nodes report to it, such as their [`findings`]. [`NodeRequest`]: what it asks them to do. [`backup`]: its requests for backups.
 //! - [`diagnosis`]: what it asks them to explain a missing message, to preview a policy, and for traces.
 //! - [`client_list`]: sorted and searched lists of clients. [`client_activity`]: what nodes count for them.
 //! - [`event_request`]: its requests about events, presence and event webhooks.
@@ -38,6 +38,7 @@ pub mod diagnosis;
 mod encoded_change;
 pub mod encoding;
 pub mod event_request;
+pub mod findings;
 pub mod history;
 pub mod ids;
 pub mod integration;

@@ -8,6 +8,7 @@ use std::collections::BTreeMap;
 
 use serde::{Deserialize, Serialize};
 
+use crate::findings::TenantFinding;
 use crate::history::Revision;
 use crate::ids::{CredentialId, Incarnation, NodeId, TenantId};
 
@@ -80,6 +81,11 @@ pub enum Report {
         /// At most [`Report::CREDENTIAL_USES_MAX`], each credential once.
         uses: Vec<CredentialUse>,
     },
+    /// What the owners of tenants must know.
+    Findings {
+        /// At most [`Report::FINDINGS_MAX`].
+        findings: Vec<TenantFinding>,
+    },
     /// A kind that this version does not know.
     #[serde(other)]
     Unknown,
@@ -92,6 +98,8 @@ impl Report {
     pub const REFUSALS_MAX: usize = 64;
     /// Tenants in one report of usage.
     pub const USAGES_MAX: usize = 64;
+    /// Findings in one report.
+    pub const FINDINGS_MAX: usize = 32;
     /// Credentials in one report of their uses.
     pub const CREDENTIAL_USES_MAX: usize = 500;
 }

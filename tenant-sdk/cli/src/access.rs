@@ -94,6 +94,22 @@ impl ApiArgs {
 }
 
 impl AccessArgs {
+    /// For a command that has these options among others.
+    pub(crate) fn new(
+        api_url: String,
+        (api_key, session_file): (Option<String>, SessionFile),
+        context: ContextArgs,
+        trust: TrustArgs,
+    ) -> Self {
+        Self {
+            api_url: Some(api_url),
+            api_key,
+            session_file,
+            context,
+            trust,
+        }
+    }
+
     pub(crate) fn client(&self) -> anyhow::Result<Client> {
         let context = match (&self.api_url, &self.api_key) {
             (Some(url), Some(_)) if !self.trust.needs_context(host_of(url)) => None,

@@ -164,7 +164,7 @@ enum Command {
     Sub(Box<SubscribeArgs>),
     /// Diagnose why a device cannot connect.
     ///
-    /// Checks DNS, port, TLS, certificate, clock, authentication, permissions and a round trip. Without options, it checks
+    /// Checks DNS, port, TLS, certificate, clock, authentication, permissions, a round trip and storage. Without options, it checks
     /// the running `tessera dev`. Exits with 0 only if no check fails.
     Doctor(Box<DoctorArgs>),
     /// Generate a shell completion script.

@@ -13,7 +13,7 @@ use tessera_tenancy::encoding::to_utf8;
 const PATH_DEFAULT: &str = ".config/tessera/session.json";
 
 /// The option that names the file.
-#[derive(Debug, clap::Args)]
+#[derive(Debug, Clone, clap::Args)]
 pub(crate) struct SessionFile {
     /// Where `tessera sign-in` saves the session. Default: ~/.config/tessera/session.json.
     #[arg(long, global = true, value_name = "FILE", env = "TESSERA_SESSION_FILE")]

@@ -23,7 +23,7 @@ pub(crate) struct Progress {
     set_aside: u64,
     taken_back: u64,
     pub(crate) last_delivered_ms: Option<u64>,
-    /// `tessera_tenant_reports` reads it.
+    /// The control planes of 0.5.0 read it.
     last_dead_letter_ms: Option<u64>,
     /// When the oldest message that a consumer is trying to deliver was published. `tessera_tenant_reports` reads it.
     oldest_waiting_ms: Option<u64>,

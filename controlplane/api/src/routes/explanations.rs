@@ -130,7 +130,9 @@ async fn tenant_evidence(tx: &mut Tx, tenant: &TenantRow) -> Result<TenantEviden
         };
         Some(ban)
     });
+    let reports = tx.tenants_with_reports(&[tenant.id]).await?.pop();
     Ok(TenantEvidence {
+        full: reports.and_then(|(_, reports)| reports.full().cloned()),
         slug: tenant.slug.clone(),
         standing: Standing::of(tenant.status, tenant.stop),
         settings: tenant.settings.effective(),

@@ -4,15 +4,18 @@ use std::fmt::Display;
 use std::time::Instant;
 
 use tessera_api_types::{
-    HealthProblem, HealthProblemKind as Kind, HealthState, IntegrationState, TenantHealth,
+    HealthProblem, HealthProblemKind as Kind, HealthQueue, HealthQueueKind as QueueOf, HealthState,
+    IntegrationState, TenantHealth,
 };
 use tessera_domain::Standing;
+use tessera_domain::advice::Advice;
 use tessera_domain::integration::fingerprint_of;
 use tessera_domain::tenant_health::{CheckedState, Reporters, Reports, Severity};
 use tessera_push::NodeView;
 use tessera_push::nodes::LIVE_FOR;
 use tessera_store::{CheckInRow, StoreError, TenantRow, Tx, View};
-use tessera_tenancy::{KeyFingerprint, TenantId};
+use tessera_tenancy::findings::NamedQueue;
+use tessera_tenancy::{KeyFingerprint, TenantId, TenantSlug};
 
 use crate::app::App;
 
@@ -91,83 +94,126 @@ fn shown(tenant: &TenantRow, reports: &Reports, reporters: Reporters) -> TenantH
         }
         None => {
             health.active_integrations = reports.count(CheckedState::Active, reporters) as u64;
-            health.problems = problems(reports, reporters);
+            health.problems = problems(&tenant.slug, reports, reporters);
         }
     }
     health
 }
 
 /// The problems of an active tenant, the worst first.
-fn problems(reports: &Reports, reporters: Reporters) -> Vec<HealthProblem> {
-    let integrations = |state, what: &str| match reports.count(state, reporters) {
+fn problems(slug: &TenantSlug, reports: &Reports, reporters: Reporters) -> Vec<HealthProblem> {
+    let mut all = Problems::default();
+    all.add_failures(slug, reports, reporters);
+    all.add_warnings(slug, reports, reporters);
+    all.0
+}
+
+#[derive(Default)]
+struct Problems(Vec<HealthProblem>);
+
+impl Problems {
+    fn add_failures(&mut self, slug: &TenantSlug, reports: &Reports, reporters: Reporters) {
+        let no_reports = "No working broker node is reporting, so messages may not arrive.";
+        self.say(
+            Kind::NoReports,
+            (!reporters.has_nodes).then_some(no_reports),
+        );
+        let no_quorum = "A part of the broker cluster is down, so messages may not arrive.";
+        self.say(Kind::NoQuorum, reporters.lacks_quorum.then_some(no_quorum));
+        let kind = match reports.holds_publishers() {
+            true => Kind::PublishersWaiting,
+            false => Kind::StorageFilling,
+        };
+        self.advise(kind, reports.full().map(|fill| Advice::full(slug, fill)));
+        let stopped = reports.count(CheckedState::NoWorker, reporters);
+        let no_worker = "not running, because there is no worker";
+        self.say(Kind::NoWorker, integrations(stopped, no_worker));
+        let failing = reports.count(CheckedState::Failing, reporters);
+        self.say(Kind::IntegrationFailing, integrations(failing, "failing"));
+        self.say(Kind::Dropping, drops(reports));
+        let expired = reports
+            .expired()
+            .map(|of| Advice::expired(of, reports.now_ms));
+        self.advise(Kind::SessionExpired, expired);
+        let error = reports.template_error.as_ref();
+        let error = error.map(|error| format!("Its template cannot be applied: {error}"));
+        self.say(Kind::TemplateError, error);
+    }
+
+    fn add_warnings(&mut self, slug: &TenantSlug, reports: &Reports, reporters: Reporters) {
+        let filling = reports.filling().map(|fill| Advice::filling(slug, fill));
+        self.advise(Kind::StorageFilling, filling);
+        let expiring = reports
+            .expiring()
+            .map(|of| Advice::expiring(slug, of, reports.now_ms));
+        self.advise(Kind::SessionExpiring, expiring);
+        // What the problems above have said of a limit is not said again.
+        let is_full = |name: &&String| reports.full().is_some_and(|fill| fill.limit == **name);
+        let exceeded = listed(reports.exceeded_limits.keys().filter(|name| !is_full(name)));
+        let exceeded =
+            exceeded.map(|names| format!("A limit was exceeded in the last hour: {names}."));
+        self.say(Kind::LimitExceeded, exceeded);
+        let refused = listed(reports.refusals());
+        let refused = refused
+            .map(|why| format!("Invalid or denied messages were dropped in the last hour: {why}."));
+        self.say(Kind::MessagesRefused, refused);
+        let letters = reports
+            .dead_letters()
+            .map(|of| Advice::dead_letters(slug, of));
+        self.advise(Kind::DeadLetters, letters);
+        let old = reports
+            .old_backlog()
+            .map(|of| Advice::behind(slug, of, reports.now_ms));
+        let is_unnamed = old.is_none() && reports.is_integration_behind(reporters);
+        self.advise(Kind::IntegrationBehind, old);
+        let behind = "An integration is more than a minute behind.";
+        self.say(Kind::IntegrationBehind, is_unnamed.then_some(behind));
+        let webhooks = reports.failing_webhooks();
+        self.advise(
+            Kind::WebhookFailing,
+            webhooks.map(|name| Advice::failing_webhook(slug, name)),
+        );
+        let paused = reports.count(CheckedState::Paused, reporters);
+        self.say(Kind::IntegrationPaused, integrations(paused, "paused"));
+        let starting = reports.count(CheckedState::Starting, reporters);
+        let unconfirmed = "starting, or not checked lately";
+        self.say(
+            Kind::IntegrationUnconfirmed,
+            integrations(starting, unconfirmed),
+        );
+        let is_filling = |name: &&String| reports.filling().any(|fill| fill.limit == **name);
+        let near = reports.near_limits.iter();
+        let near = listed(near.filter(|name| !is_full(name) && !is_filling(name)));
+        let near = near.map(|names| format!("At least 80% of a limit is used: {names}."));
+        self.say(Kind::NearLimit, near);
+    }
+
+    fn say(&mut self, kind: Kind, detail: Option<impl Into<String>>) {
+        self.0
+            .extend(detail.map(|detail| HealthProblem::new(kind, detail.into())));
+    }
+
+    fn advise(&mut self, kind: Kind, all: impl IntoIterator<Item = Advice>) {
+        for advice in all {
+            let mut problem = HealthProblem::new(kind, advice.detail);
+            problem.advice = Some(advice.action);
+            problem.queue = advice.queue.map(|queue| match queue {
+                NamedQueue::Session(name) => HealthQueue::new(QueueOf::Client, name),
+                NamedQueue::Share(name) => HealthQueue::new(QueueOf::SharedSubscription, name),
+                NamedQueue::Backlog(name) => HealthQueue::new(QueueOf::Backlog, name),
+                NamedQueue::DeadLetters(name) => HealthQueue::new(QueueOf::DeadLetters, name),
+            });
+            self.0.push(problem);
+        }
+    }
+}
+
+fn integrations(count: usize, what: &str) -> Option<String> {
+    match count {
         0 => None,
         1 => Some(format!("1 integration is {what}.")),
         several => Some(format!("{several} integrations are {what}.")),
-    };
-    let said = |is_so: bool, detail: &str| is_so.then(|| detail.to_owned());
-    let no_reports = "No working broker node is reporting, so messages may not arrive.";
-    let no_quorum = "A part of the broker cluster is down, so messages may not arrive.";
-    let behind = "An integration is more than a minute behind.";
-    let no_worker = "not running, because there is no worker";
-    let unconfirmed = "starting, or not checked lately";
-    let rejected = "An integration has made dead letters in the last hour.";
-    let template = reports.template_error.as_ref();
-    let (near, exceeded) = (
-        listed(&reports.near_limits),
-        listed(&reports.exceeded_limits),
-    );
-    let refused = listed(reports.refusals());
-    let all = [
-        (Kind::NoReports, said(!reporters.has_nodes, no_reports)),
-        (Kind::NoQuorum, said(reporters.lacks_quorum, no_quorum)),
-        (
-            Kind::NoWorker,
-            integrations(CheckedState::NoWorker, no_worker),
-        ),
-        (
-            Kind::IntegrationFailing,
-            integrations(CheckedState::Failing, "failing"),
-        ),
-        (Kind::Dropping, drops(reports)),
-        (
-            Kind::TemplateError,
-            template.map(|error| format!("Its template cannot be applied: {error}")),
-        ),
-        (
-            Kind::LimitExceeded,
-            exceeded.map(|names| format!("A limit was exceeded in the last hour: {names}.")),
-        ),
-        (
-            Kind::MessagesRefused,
-            refused.map(|why| {
-                format!("Invalid or denied messages were dropped in the last hour: {why}.")
-            }),
-        ),
-        (
-            Kind::DeadLetters,
-            said(reports.has_dead_letters(), rejected),
-        ),
-        (
-            Kind::IntegrationBehind,
-            said(reports.is_integration_behind(reporters), behind),
-        ),
-        (
-            Kind::IntegrationPaused,
-            integrations(CheckedState::Paused, "paused"),
-        ),
-        (
-            Kind::IntegrationUnconfirmed,
-            integrations(CheckedState::Starting, unconfirmed),
-        ),
-        (
-            Kind::NearLimit,
-            near.map(|names| format!("At least 80% of a limit is used: {names}.")),
-        ),
-    ];
-    let found = all.into_iter();
-    found
-        .filter_map(|(kind, detail)| Some(HealthProblem::new(kind, detail?)))
-        .collect()
+    }
 }
 
 fn drops(reports: &Reports) -> Option<String> {

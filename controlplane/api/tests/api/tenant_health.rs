@@ -1,5 +1,7 @@
 //! The health of an organization's tenants.
 
+mod findings;
+
 use reqwest::Method;
 use serde_json::{Value, json};
 use sqlx::Executor as _;
@@ -192,21 +194,6 @@ async fn a_tenant_is_healthy_only_while_nodes_report_and_its_integrations_are_kn
         until_checked(&rig).await;
         assert_eq!(of_acme(&rig).await, expected);
     }
-
-    let now_ms = std::time::UNIX_EPOCH.elapsed().unwrap().as_secs() * 1_000;
-    for (age_ms, expected) in [
-        (3_700_000, "acme healthy"),
-        (0, "acme warning dead_letters"),
-    ] {
-        worker
-            .report(&rig, |status| {
-                status.last_dead_letter_ms = Some(now_ms - age_ms);
-            })
-            .await;
-        assert_eq!(of_acme(&rig).await, expected);
-    }
-    rig.execute("update integrations set progress = progress - 'last_dead_letter_ms'")
-        .await;
 
     // In a transaction, because the job would make the check at once.
     let mut database = rig.database.owner().await;

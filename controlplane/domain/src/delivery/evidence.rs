@@ -5,6 +5,7 @@ use std::collections::BTreeMap;
 use tessera_tenancy::diagnosis::{
     InspectedClient, Inspection, LastConnection, MatchingSubscription, RecentDrop,
 };
+use tessera_tenancy::findings::Fill;
 use tessera_tenancy::object::{Ban, BanSubject};
 use tessera_tenancy::{
     DeviceUsername, LimitCode, LimitValues, Policy, Presence, TenantSettings, TenantSlug,
@@ -85,6 +86,8 @@ pub struct TenantEvidence {
     pub limits: LimitValues,
     /// What nodes have last reported of them.
     pub usage: BTreeMap<LimitCode, Usage>,
+    /// The limit on stored messages at which they find no room now, if there is one.
+    pub full: Option<Fill>,
     /// Its bans, also those that have ended.
     pub bans: Vec<Ban>,
 }

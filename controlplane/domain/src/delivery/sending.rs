@@ -1,5 +1,6 @@
 //! The checks that decide whether a message is accepted at all.
 
+use tessera_tenancy::findings::NamedQueue;
 use tessera_tenancy::object::BanSubject;
 use tessera_tenancy::{Action, EventLog, LimitCode, MaximumQos, RetainAvailable, VariableValues};
 
@@ -7,6 +8,7 @@ use super::difference::difference;
 use super::evidence::{Case, Publisher};
 use super::words::{Denial, action_name, counted, denial, quoted, values_text};
 use super::{Finding, Weight};
+use crate::advice::Advice;
 
 /// The limits that can keep a message from a client, or the client from connecting and subscribing.
 const LIMITS: [LimitCode; 11] = [
@@ -193,7 +195,28 @@ fn right_to_publish(case: &Case<'_>, publisher: &Publisher) -> Finding {
     }
 }
 
+/// The finding while messages find no room. That it would hit this one is certain only if the full queue is the client's own.
+pub(super) fn full_storage(case: &Case<'_>) -> Option<Finding> {
+    let fill = case.evidence.tenant.full.as_ref()?;
+    let is_own = match &fill.queue {
+        Some(NamedQueue::Session(client)) => *client == case.question.client_id,
+        Some(NamedQueue::Share(filter)) => {
+            case.subscription().is_some_and(|of| of.filter == *filter)
+        }
+        Some(NamedQueue::Backlog(_) | NamedQueue::DeadLetters(_)) | None => false,
+    };
+    let weight = match is_own && case.qos() > Some(0) {
+        true => Weight::Delays,
+        false => Weight::Warns,
+    };
+    let Advice { detail, action, .. } = Advice::full(case.slug(), fill);
+    Some(weight.because(detail).advising(action))
+}
+
 pub(super) fn limits(case: &Case<'_>) -> Finding {
+    if let Some(full) = full_storage(case) {
+        return full;
+    }
     let tenant = &case.evidence.tenant;
     let usage = |limit: LimitCode| tenant.usage.get(&limit).copied().unwrap_or_default();
     let reached = LIMITS.into_iter().filter_map(|limit| {

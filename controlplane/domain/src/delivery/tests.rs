@@ -110,6 +110,7 @@ fn healthy() -> Trial {
                 settings: TenantSettings::default(),
                 limits: LimitValues::UNSET,
                 usage: BTreeMap::new(),
+                full: None,
                 bans: Vec::new(),
             },
             publisher: Some(Publisher {
@@ -533,6 +534,23 @@ fn qos_0_reaches_only_a_client_that_is_connected_and_reads() {
         "queue",
         "is not reading fast enough",
     );
+}
+
+#[test]
+fn publishers_that_wait_are_told_whoever_has_the_full_queue() {
+    let full = |trial: Trial, client: &str| {
+        let fill = json!({"limit": "session_bytes", "value": 9, "usage": 9, "queue": {"session": client}, "when_full": "waits"});
+        trial.with(|t| t.evidence.tenant.full = serde_json::from_value(fill).unwrap())
+    };
+    let own = full(offline(), "pump");
+    own.gives(Queued, "limits", "Publishers are waiting");
+    assert!(
+        own.explained()
+            .advice
+            .contains("`tessera client delete acme pump`")
+    );
+    full(healthy(), "other").gives(Delivered, "limits", "that of the client `other`");
+    full(offline(), "other").gives(Queued, "connection", "Publishers are waiting");
 }
 
 #[test]

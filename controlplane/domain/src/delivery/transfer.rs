@@ -132,8 +132,8 @@ fn full_queue(case: &Case<'_>, client: &InspectedClient) -> Option<Finding> {
         return None;
     }
     let (name, tenant) = (case.client_name(), &case.evidence.tenant);
-    let (has_room, consequence) = match tenant.settings.queue_overflow {
-        QueueOverflow::Wait => (false, "publishers wait"),
+    let (arrives, consequence) = match tenant.settings.queue_overflow {
+        QueueOverflow::Wait => (true, "publishers wait"),
         QueueOverflow::DropOldest => (true, "its oldest messages are dropped to make room"),
         QueueOverflow::DropNewest => (false, "new messages are dropped"),
         QueueOverflow::RefusePublisher => (false, "publishers are refused"),
@@ -145,7 +145,7 @@ fn full_queue(case: &Case<'_>, client: &InspectedClient) -> Option<Finding> {
         let detail = format!(
             "The queue of {name} is full: the limit `queue_messages` is {messages_max}. {consequence}"
         );
-        let weight = if has_room {
+        let weight = if arrives {
             Weight::Delays
         } else {
             Weight::Blocks
@@ -158,7 +158,7 @@ fn full_queue(case: &Case<'_>, client: &InspectedClient) -> Option<Finding> {
         let detail = format!(
             "The queue of {name} has only {left} bytes left of the limit `queue_bytes`, so the message may not fit. {consequence}"
         );
-        let weight = if has_room { Weight::Delays } else { Weight::Doubts };
+        let weight = if arrives { Weight::Delays } else { Weight::Doubts };
         weight.because(detail).advising(advice)
     })
 }

@@ -16,7 +16,7 @@ pub(super) struct Denial {
 }
 
 /// A name that a device or a caller has chosen, with its invisible characters spelled out.
-pub(super) fn quoted(name: &str) -> String {
+pub(crate) fn quoted(name: &str) -> String {
     format!("`{}`", escape(name))
 }
 
@@ -30,7 +30,7 @@ pub(super) fn shell_word<'a>(name: &'a str, placeholder: &'a str) -> &'a str {
 }
 
 /// A number with its noun, such as "1 message" or "2 messages".
-pub(super) fn counted(count: u64, noun: &str) -> String {
+pub(crate) fn counted(count: u64, noun: &str) -> String {
     match count {
         1 => format!("1 {noun}"),
         _ => format!("{count} {noun}s"),
@@ -38,7 +38,7 @@ pub(super) fn counted(count: u64, noun: &str) -> String {
 }
 
 /// The time from one moment to a later one, rounded down.
-pub(super) fn span(from_ms: u64, to_ms: u64) -> String {
+pub(crate) fn span(from_ms: u64, to_ms: u64) -> String {
     match to_ms.saturating_sub(from_ms) / 1_000 {
         seconds @ ..120 => counted(seconds, "second"),
         seconds @ ..7_200 => counted(seconds / 60, "minute"),

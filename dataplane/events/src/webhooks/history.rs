@@ -28,6 +28,8 @@ pub(super) struct History {
     /// The id of the request from the event log that was accepted last.
     pub(super) accepted_from_log: Option<String>,
     pub(super) requested_pause: Option<RequestedPause>,
+    /// The last [finding](crate::Findings) of this process says that the webhook works.
+    pub(super) is_reported_working: bool,
     used_at: Instant,
 }
 
@@ -53,6 +55,7 @@ impl Histories {
             log_failures: 0,
             accepted_from_log: None,
             requested_pause: None,
+            is_reported_working: false,
             used_at: now,
         });
         history.used_at = now;

@@ -7,6 +7,7 @@ use std::time::{Duration, SystemTime, UNIX_EPOCH};
 use bytes::Bytes;
 use tessera_egress::{BACKGROUND_REQUEST_TIME_MAX, RequestError, SigningKey};
 use tessera_tenancy::event_request::{BodyExcerpt, WebhookAttempt, WebhookExchange};
+use tessera_tenancy::findings::Finding;
 use tessera_tenancy::object::{EventWebhook, WebhookFormat};
 use tokio::time::Instant;
 
@@ -157,6 +158,7 @@ impl Shared {
                 (failure.status, Some(failure.for_tenant))
             }
         };
+        self.note_outcome(key, webhook, error.is_some());
         let attempt = WebhookAttempt {
             at_ms,
             events: request.events,
@@ -167,6 +169,29 @@ impl Shared {
         };
         self.histories.add(key, attempt.clone());
         attempt
+    }
+
+    /// Each failure is a finding, and so is the first success after one or after a start.
+    fn note_outcome(
+        &self,
+        key @ (tenant, id): WebhookKey,
+        webhook: &EventWebhook,
+        is_failing: bool,
+    ) {
+        let was_working = self.histories.with(key, |history| {
+            std::mem::replace(&mut history.is_reported_working, !is_failing)
+        });
+        if is_failing || !was_working {
+            let name = webhook.name.to_string();
+            self.findings.add(
+                tenant,
+                Finding::Webhook {
+                    id,
+                    name,
+                    is_failing,
+                },
+            );
+        }
     }
 
     async fn post(

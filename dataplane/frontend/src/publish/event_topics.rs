@@ -26,7 +26,7 @@ use crate::tenant::Tenant;
 const WRITER: PrincipalId = PrincipalId::from_bytes([0; 16]);
 
 /// The topic of each type of event. One that ends with `/` goes on with the client identifier.
-const TOPICS: [(&str, &str); 10] = [
+const TOPICS: [(&str, &str); 12] = [
     (
         "tessera.client.connected.v1",
         "$SYS/events/client/connected/",
@@ -37,6 +37,11 @@ const TOPICS: [(&str, &str); 10] = [
     ),
     ("tessera.session.begun.v1", "$SYS/events/session/begun/"),
     ("tessera.session.ended.v1", "$SYS/events/session/ended/"),
+    (
+        "tessera.session.expiring.v1",
+        "$SYS/events/session/expiring",
+    ),
+    ("tessera.session.expired.v1", "$SYS/events/session/expired"),
     ("tessera.limit.usage.v1", "$SYS/events/limit/usage"),
     ("tessera.spend.reached.v1", "$SYS/events/spend/reached"),
     (

@@ -113,6 +113,7 @@ impl UsageMeter {
             .totals(tenant)?
             .iter()
             .all(|(_, total)| *total == 0)
+            && !self.storage.has(tenant)
         {
             self.levels.remove(&tenant);
         } else {
@@ -123,6 +124,7 @@ impl UsageMeter {
                 return Ok(());
             };
             self.tell_levels(&limits, &now);
+            self.storage.watch(&self.state, &limits);
             used = now;
         }
         if self.idle.note_reported(tenant, &used) || is_due {

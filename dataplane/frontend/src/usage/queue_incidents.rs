@@ -4,12 +4,14 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::Duration;
 
-use tessera_events::{Event, short_text};
+use tessera_events::{Event, Findings, short_text};
 use tessera_inbox::{IncidentReport, QueueIncident, QueueOwner};
 use tessera_limits::TenantLimits;
 use tessera_mqtt::ClientId;
-use tessera_tenancy::{LimitCode, TenantId};
+use tessera_tenancy::findings::{EndingSessions, Finding};
+use tessera_tenancy::{LimitCode, TenantId, is_http_client};
 
+use super::storage::expiry_seconds_min;
 use crate::counts::TenantCounts;
 use crate::diagnostics::Affected;
 use crate::metrics::DropReason;
@@ -29,12 +31,9 @@ pub(super) struct IncidentReporter {
 }
 
 impl IncidentReporter {
-    /// Reports the losses since the last call. Returns the warnings, which belong into the event log.
-    pub(super) async fn report(
-        &mut self,
-        state: &FrontendState,
-    ) -> Vec<(Arc<TenantLimits>, Event)> {
-        let (now, mut warnings) = (state.clock.now(), Vec::new());
+    /// Reports the incidents since the last call.
+    pub(super) async fn report(&mut self, state: &Arc<FrontendState>, findings: &Findings) {
+        let now = state.clock.now();
         self.warned.retain(|_, queues| {
             queues.retain(|_, at| now < *at + WARNING_PAUSE);
             !queues.is_empty()
@@ -46,18 +45,23 @@ impl IncidentReporter {
             let counts = state.counts.ensure(&limits);
             match report.incident {
                 QueueIncident::NearlyFull(bound) => {
-                    let events = self.warnings(&limits, limit_of(bound), report, now);
-                    warnings.extend(events.into_iter().map(|event| (Arc::clone(&limits), event)));
+                    for event in self.warnings(&limits, limit_of(bound), report, now) {
+                        state.warn_tenant(limits.tenant(), event);
+                    }
                 }
                 // The publisher's node has counted these drops, but does not know the limit.
                 QueueIncident::Overflowed(bound) => {
                     count_exceeded(state, &counts, limit_of(bound), &report);
                 }
                 QueueIncident::Ended => count_ended(&counts, &report),
+                QueueIncident::Expired { expiry_seconds } => {
+                    if expiry_seconds >= expiry_seconds_min(&limits) {
+                        name_expired(state, findings, report);
+                    }
+                }
             }
             tokio::task::yield_now().await;
         }
-        warnings
     }
 
     fn warnings(
@@ -81,6 +85,8 @@ impl IncidentReporter {
                 usage,
                 percent: QueueIncident::NEARLY_FULL_PERCENT,
                 queue: Some(name),
+                integration: None,
+                explanation: None,
             })
         });
         events.collect()
@@ -101,6 +107,34 @@ fn count_exceeded(
         count,
     };
     counts.events.report(|| state.environment.date_ms(), event);
+}
+
+fn name_expired(state: &Arc<FrontendState>, findings: &Findings, report: IncidentReport) {
+    let lost = report
+        .amounts
+        .into_iter()
+        .filter_map(|(owner, count)| match owner {
+            Some(QueueOwner::Client(client)) => {
+                (!is_http_client(client.as_bytes())).then(|| (Some(short_text(&client)), count))
+            }
+            Some(QueueOwner::SharedSubscription(_)) | None => Some((None, count)),
+        });
+    let lost = Vec::from_iter(lost);
+    let named = lost
+        .iter()
+        .filter_map(|(client, count)| Some((*count, client.as_ref()?)));
+    if let Some((messages, client_id)) = named.max() {
+        let sessions = EndingSessions {
+            client_id: client_id.clone(),
+            messages,
+            at_ms: state.environment.date_ms(),
+            others: lost.len() as u64 - 1,
+        };
+        findings.add(report.tenant, Finding::Expired(sessions));
+    }
+    for (client_id, count) in lost {
+        state.warn_tenant(report.tenant, Event::SessionExpired { client_id, count });
+    }
 }
 
 fn count_ended(counts: &TenantCounts, report: &IncidentReport) {

@@ -2,6 +2,7 @@
 
 mod drops;
 mod exemptions;
+mod findings;
 mod full;
 mod metering;
 mod names;

@@ -99,7 +99,13 @@ async fn a_stored_queue_warns_and_then_counts_its_drops_against_the_limit_that_i
             "t",
             Some("reader"),
         ),
-        (LimitCode::SessionBytes, 5_500, DropNewest, "t", None),
+        (
+            LimitCode::SessionBytes,
+            5_500,
+            DropNewest,
+            "t",
+            Some("reader"),
+        ),
     ] {
         let harness = Harness::start().await;
         let settings = TenantSettings {

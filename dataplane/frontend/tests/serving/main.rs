@@ -35,6 +35,7 @@ mod diagnosis;
 mod durable;
 mod events;
 mod fenced;
+mod findings;
 mod forwarding;
 mod integrations;
 mod isolation;

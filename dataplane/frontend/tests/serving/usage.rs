@@ -124,6 +124,8 @@ async fn each_level_of_usage_is_told_once_until_usage_has_fallen() {
             usage,
             percent,
             queue: None,
+            integration: None,
+            explanation: None,
         };
         assert_eq!(harness.told.next("tessera.limit.usage.v1").await, expected);
     }

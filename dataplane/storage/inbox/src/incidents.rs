@@ -24,6 +24,11 @@ pub enum QueueIncident {
     Overflowed(QueueBound),
     /// Its session or shared subscription has ended, and no other queue has taken over these messages.
     Ended,
+    /// Its session has expired with these messages. They count as [`Self::Ended`] too, when they are removed.
+    Expired {
+        /// The Session Expiry Interval of that session.
+        expiry_seconds: u32,
+    },
 }
 
 impl QueueIncident {
@@ -91,7 +96,9 @@ impl Incidents {
             let sum = amounts.entry(name).or_default();
             *sum = match incident {
                 QueueIncident::NearlyFull(_) => amount,
-                QueueIncident::Overflowed(_) | QueueIncident::Ended => sum.saturating_add(amount),
+                QueueIncident::Overflowed(_)
+                | QueueIncident::Ended
+                | QueueIncident::Expired { .. } => sum.saturating_add(amount),
             };
         }
     }

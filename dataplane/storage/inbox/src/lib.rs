@@ -151,6 +151,7 @@ mod session;
 mod session_end;
 mod settlement;
 mod shared_members;
+mod survey;
 mod tenant_bounds;
 mod wake;
 mod will;
@@ -190,6 +191,7 @@ pub use session::{
 };
 pub use session_end::SessionEnd;
 pub use shared_members::SharedMembership;
+pub use survey::{EndingBefore, EndingSession, QueueSurvey};
 pub use tenant_bounds::TenantBounds;
 pub use tessera_store_base::{NodeSession, OwnerEpoch, PublishOrigin, SessionIncarnation};
 pub use will::{ArmedWill, DueWill, WillNumber, WillPosition};

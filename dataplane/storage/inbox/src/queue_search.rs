@@ -132,7 +132,7 @@ fn fits(name: &[u8]) -> bool {
     name.len() <= usize::from(NAME_LEN_MAX)
 }
 
-fn queue_name(stored: &str, partition: u8) -> QueueName {
+pub(crate) fn queue_name(stored: &str, partition: u8) -> QueueName {
     match stored.strip_prefix('\0') {
         Some(rest) => QueueName::Share {
             filter: format!("${rest}"),

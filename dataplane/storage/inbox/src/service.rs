@@ -19,6 +19,7 @@ mod queues;
 mod remote;
 mod shares;
 mod subscriptions;
+mod survey;
 mod takeover;
 mod tenant_facts;
 mod upkeep;

@@ -6,12 +6,14 @@ use std::fmt;
 use serde::{Deserialize, Serialize};
 
 /// The types of events that nodes send, and that a webhook can choose from.
-pub const EVENT_TYPES: [&str; 18] = [
+pub const EVENT_TYPES: [&str; 20] = [
     "tessera.client.connected.v1",
     "tessera.client.disconnected.v1",
     "tessera.connection.refused.v1",
     "tessera.session.begun.v1",
     "tessera.session.ended.v1",
+    "tessera.session.expiring.v1",
+    "tessera.session.expired.v1",
     "tessera.subscription.refused.v1",
     "tessera.publish.refused.v1",
     "tessera.limit.reached.v1",
@@ -28,11 +30,13 @@ pub const EVENT_TYPES: [&str; 18] = [
 ];
 
 /// Those of them that the event log has.
-pub const LOG_EVENT_TYPES: [&str; 9] = [
+pub const LOG_EVENT_TYPES: [&str; 11] = [
     "tessera.client.connected.v1",
     "tessera.client.disconnected.v1",
     "tessera.session.begun.v1",
     "tessera.session.ended.v1",
+    "tessera.session.expiring.v1",
+    "tessera.session.expired.v1",
     "tessera.limit.usage.v1",
     "tessera.spend.reached.v1",
     "tessera.integration.failing.v1",

@@ -1,18 +1,21 @@
 //! `tessera doctor`: finds out why a device cannot connect. It takes the way of a device step by step, and stops
 //! where the device would fail.
 //!
-//! [`report`] has the results, [`network`], [`tls`] and [`session`] the checks.
+//! [`report`] has the results, [`network`], [`tls`], [`session`] and [`storage`] the checks.
 
 mod network;
 mod report;
 mod session;
+mod storage;
 mod tls;
 
 use anyhow::{Context as _, bail};
 use tessera_sdk::rest::Client;
 
 use super::mqtt_target::{MqttArgs, Target};
+use crate::access::AccessArgs;
 use crate::output::Format;
+use crate::session_file::SessionFile;
 use crate::trust::host_of;
 use report::Report;
 
@@ -32,6 +35,16 @@ pub(crate) struct DoctorArgs {
     /// URL of the console or the API, to check this machine's clock against.
     #[arg(long, value_name = "URL", env = "TESSERA_API_URL", value_parser = crate::api_url::parse)]
     api_url: Option<String>,
+    /// API key, to ask whether the tenant's publishers wait for room. Default: your sign-in.
+    #[arg(
+        long,
+        value_name = "KEY",
+        env = "TESSERA_API_KEY",
+        hide_env_values = true
+    )]
+    api_key: Option<String>,
+    #[command(flatten)]
+    session_file: SessionFile,
     /// Output format.
     #[arg(short, long, value_enum, default_value_t)]
     output: Format,
@@ -55,6 +68,9 @@ impl DoctorArgs {
         let _stopped = self
             .check(&target, api_url.as_deref(), topic, &mut report)
             .await;
+        if report.has_passed("login") {
+            self.check_storage(&target, api_url, &mut report).await;
+        }
         if has_client_id {
             report.skip("client ID", CLIENT_ID_ADVICE);
         }
@@ -102,6 +118,21 @@ impl DoctorArgs {
             }
         }
         Some(())
+    }
+
+    async fn check_storage(&self, target: &Target, api_url: Option<String>, report: &mut Report) {
+        let username = target.login.as_ref().map(|(username, _)| username.as_str());
+        let tenant = username
+            .and_then(|name| name.split_once('.'))
+            .map(|(tenant, _)| tenant);
+        let tenant = self.mqtt.tenant().or(tenant);
+        // Without the URL, the API that is configured here may be that of another installation.
+        let api = api_url.map(|url| {
+            let (context, trust) = self.mqtt.context_and_trust();
+            let caller = (self.api_key.clone(), self.session_file.clone());
+            AccessArgs::new(url, caller, context, trust).client()
+        });
+        storage::check(api.and_then(Result::ok), tenant, report).await;
     }
 
     fn api(url: &str, target: &Target) -> Result<Client, tessera_sdk::rest::Error> {

@@ -201,7 +201,20 @@ fn details(data: &EventData) -> Option<String> {
         let (name, explanation) = data.integration.as_ref().zip(data.explanation.as_ref())?;
         Some(format!("{name}: {explanation}"))
     };
+    let filling = || Some(format!("{}. {}", share()?, data.explanation.as_ref()?));
+    let expiry = || {
+        let (client, count) = data
+            .client_id
+            .as_ref()
+            .zip(data.count.filter(|_| data.reason.is_none()))?;
+        Some(match data.expiry_seconds {
+            Some(seconds) => format!("{client} loses {count} messages in {seconds} s"),
+            None => format!("{client} has lost {count} messages"),
+        })
+    };
     connection()
+        .or_else(filling)
+        .or_else(expiry)
         .or_else(alert)
         .or_else(|| data.cause.clone())
         .or_else(|| data.reason.clone())
@@ -281,6 +294,18 @@ mod tests {
             (
                 json!({"integration": "db", "cause": "no_worker", "explanation": "It waits."}),
                 "db: It waits.",
+            ),
+            (
+                json!({"limit": "session_bytes", "percent": 80, "integration": "db", "explanation": "They wait."}),
+                "80% of session_bytes. They wait.",
+            ),
+            (
+                json!({"client_id": "c", "count": 7, "expiry_seconds": 9}),
+                "c loses 7 messages in 9 s",
+            ),
+            (
+                json!({"client_id": "c", "count": 7}),
+                "c has lost 7 messages",
             ),
             (json!({"count": 7}), "7 events"),
         ] {

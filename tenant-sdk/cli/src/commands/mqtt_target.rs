@@ -140,6 +140,16 @@ impl MqttArgs {
         self.context.read()
     }
 
+    /// The options that the API needs too.
+    pub(crate) fn context_and_trust(&self) -> (ContextArgs, TrustArgs) {
+        (self.context.clone(), self.trust.clone())
+    }
+
+    /// The tenant that an option names.
+    pub(crate) fn tenant(&self) -> Option<&str> {
+        self.tenant.as_deref()
+    }
+
     /// Removes the client identifier from these options.
     pub(crate) const fn take_client_id(&mut self) -> Option<String> {
         self.client_id.take()

@@ -147,7 +147,13 @@ fn health_table(tenants: &[TenantHealth]) -> Table {
             connections.unwrap_or_default(),
             integrations,
         ]);
-        let problems = health.problems.iter().map(|problem| problem.detail.clone());
+        let problems = health.problems.iter();
+        let problems = problems.flat_map(|problem| {
+            [&problem.detail]
+                .into_iter()
+                .chain(&problem.advice)
+                .cloned()
+        });
         table.details(&problems.collect::<Vec<_>>());
     }
     table

@@ -7,6 +7,7 @@ import { formatBytes, formatCount, formatNumber } from "../../format/numbers";
 import { sentence } from "../../format/text";
 import { formatDuration, formatTimeOfDay } from "../../format/time";
 import { isInward, locationOf } from "../../parts/integrations/kinds";
+import { useBacklogOutlook } from "../../parts/integrations/useBacklogOutlook";
 import { ButtonLink } from "../../ui/Button";
 import { Fact, Facts, None } from "../../ui/Facts";
 import { Failed, Skeleton } from "../../ui/Loaded";
@@ -52,6 +53,7 @@ function Problems({ status, readAt }: Props): ReactNode {
   const { state, last_error: error, notice, backlog_messages: backlog, dead_letters: letters = 0 } = status;
   const oldest = status.oldest_message_at;
   const isBehind = state === "active" && oldest !== undefined && readAt - Date.parse(oldest) > BEHIND_AFTER_MS;
+  const outlook = useBacklogOutlook();
   return (
     <div className="flex flex-col gap-2 empty:hidden">
       {state === "failing" && error && (
@@ -61,12 +63,12 @@ function Problems({ status, readAt }: Props): ReactNode {
       )}
       {state === "paused" && (
         <Notice tone="warn" title="Delivery is paused">
-          Messages wait in the backlog. When it is full, the oldest are dropped.
+          {outlook}
         </Notice>
       )}
       {isBehind && (
         <Notice tone="warn" title="Delivery is more than a minute behind">
-          Messages wait in the backlog. When it is full, the oldest are dropped.
+          {outlook}
         </Notice>
       )}
       {state === "no_worker" && (

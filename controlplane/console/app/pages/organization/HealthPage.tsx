@@ -73,7 +73,7 @@ export function HealthPage(): ReactNode {
           rowLink={({ slug }) => ({ to: "/tenants/$tenant", params: { tenant: slug } })}
           empty={
             <Empty icon={HeartPulse} title={problem ? "No problems" : "No tenants yet"}>
-              Suspensions, failing integrations, dropped messages and near limits will appear here.
+              Suspensions, full queues, failing integrations, dropped messages and near limits will appear here.
             </Empty>
           }
         />
@@ -84,9 +84,14 @@ export function HealthPage(): ReactNode {
 
 function Problems({ health: { problems } }: { health: TenantHealth }): ReactNode {
   if (problems.length === 0) return <None>–</None>;
-  return problems.map(({ kind, detail }) => (
-    <p key={kind}>
+  return problems.map(({ detail, advice }) => (
+    <p key={detail}>
       <Prose text={sentence(detail)} />
+      {advice && (
+        <span className="block text-muted">
+          <Prose text={advice} />
+        </span>
+      )}
     </p>
   ));
 }

@@ -9,7 +9,7 @@ import { titleOfLimit } from "../../parts/limits/titles";
 import { ButtonLink } from "../../ui/Button";
 import { Notice } from "../../ui/Notice";
 import { Time } from "../../ui/Time";
-import { HealthNotices } from "./HealthNotices";
+import { HealthNotices, useProblems } from "./HealthNotices";
 import { useRefusals } from "./reads";
 
 /** What has not happened again for so long no longer needs attention. */
@@ -25,11 +25,15 @@ export function Attention({ quotas = [], now }: { quotas: readonly Quota[] | und
   const near = fullestFirst(quotas).filter(
     (quota) => (quota.capped || !quota.observe) && (shareOf(quota) ?? 0) >= NEAR_SHARE,
   );
+  const problems = useProblems();
+  const waiting = problems.filter(({ kind }) => kind === "publishers_waiting");
+  const others = problems.filter((problem) => !waiting.includes(problem));
   return (
     <section aria-label="Needs attention" className="flex flex-col gap-2 empty:hidden">
+      <HealthNotices problems={waiting} />
       <DropNotices drops={drops} />
       <StalledIntegrations />
-      <HealthNotices includesDrops={drops?.length === 0} />
+      <HealthNotices problems={others} includesDrops={drops?.length === 0} />
       {refusal && (
         <Notice
           tone="warn"

@@ -1,6 +1,6 @@
 import type { Event, EventData } from "tessera-sdk";
 import { formatCount, formatNumber } from "../../format/numbers";
-import { sentence } from "../../format/text";
+import { sentence, visible } from "../../format/text";
 import { formatDuration } from "../../format/time";
 import type { Tone } from "../../ui/Badge";
 import { titleOfLimit } from "../limits/titles";
@@ -71,9 +71,17 @@ const SENTENCES: Record<LoggedType, (data: EventData) => EventSentence> = {
     tone: "neutral",
     text: `no longer has a persistent session: ${wordsFor(reason, SESSION_ENDS)}.`,
   }),
-  "tessera.limit.usage.v1": ({ limit = "", percent = 0, usage = 0, value = 0 }) => ({
+  "tessera.session.expiring.v1": ({ client_id = "", count = 0, expiry_seconds = 0 }) => ({
+    tone: "warn",
+    text: `The session of “${visible(client_id)}” expires in ${formatDuration(expiry_seconds)}, with ${formatCount(count, "message")}.`,
+  }),
+  "tessera.session.expired.v1": ({ client_id, count = 0 }) => ({
+    tone: "bad",
+    text: `${client_id === undefined ? "Further sessions" : `The session of “${visible(client_id)}”`} expired with ${formatCount(count, "undelivered message")}.`,
+  }),
+  "tessera.limit.usage.v1": ({ limit = "", percent = 0, usage = 0, value = 0, explanation }) => ({
     tone: percent >= 100 ? "bad" : "warn",
-    text: `The limit “${titleOfLimit(limit)}” reached ${percent}%: ${formatNumber(usage)} of ${formatNumber(value)}.`,
+    text: `The limit “${titleOfLimit(limit)}” reached ${percent}%: ${formatNumber(usage)} of ${formatNumber(value)}.${explanation ? ` ${explanation.replaceAll(/`([^`]*)`/g, "“$1”")}` : ""}`,
   }),
   "tessera.spend.reached.v1": ({ limit_of, percent, month, stopped }) => ({
     tone: stopped ? "bad" : "warn",

@@ -23,6 +23,12 @@ export const EVENT_TYPES: { readonly [T in EventType]: TypeInfo<T> } = {
   },
   "tessera.session.begun.v1": { title: "Session started", hint: "A persistent session started.", isLogged: true },
   "tessera.session.ended.v1": { title: "Session ended", hint: "A persistent session ended.", isLogged: true },
+  "tessera.session.expiring.v1": {
+    title: "Session expiring",
+    hint: "An offline session with messages expires within a day.",
+    isLogged: true,
+  },
+  "tessera.session.expired.v1": { title: "Session expired", hint: "Its queued messages are lost.", isLogged: true },
   "tessera.connection.refused.v1": {
     title: "Connection refused",
     hint: "A connection attempt failed. Includes the cause.",

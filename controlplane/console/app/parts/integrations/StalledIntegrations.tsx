@@ -6,6 +6,7 @@ import { ButtonLink } from "../../ui/Button";
 import { Notice } from "../../ui/Notice";
 import { integrationLink } from "./link";
 import { readIntegrations } from "./read";
+import { useBacklogOutlook } from "./useBacklogOutlook";
 
 const REFRESH_MS = 10_000;
 
@@ -21,6 +22,7 @@ export function StalledIntegrations(): ReactNode {
     refreshMs: REFRESH_MS,
     isKept: false,
   });
+  const outlook = useBacklogOutlook();
   const [first, ...others] = read.data?.filter(isStalled) ?? [];
   if (!first || read.isError) return null;
   const isOne = others.length === 0;
@@ -39,7 +41,7 @@ export function StalledIntegrations(): ReactNode {
         </ButtonLink>
       }
     >
-      Messages wait in the backlog. When it is full, the oldest are dropped.
+      {outlook}
     </Notice>
   );
 }

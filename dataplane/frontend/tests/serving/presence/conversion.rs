@@ -61,6 +61,8 @@ async fn a_webhook_pauses_during_a_conversion_and_then_gets_all_events() {
             usage: percent.into(),
             percent,
             queue: None,
+            integration: None,
+            explanation: None,
         };
         frontend.note_event(tenant, event).await.unwrap();
         // Topics do not pause, so they show that the event has had its turn.

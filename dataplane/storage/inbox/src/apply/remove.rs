@@ -54,6 +54,11 @@ pub(super) fn end(
     if is_shared_queue_name(name) {
         return share::end_queue(change, name, session);
     }
+    if session.presence != Presence::Ended && !session.is_alive(change.expiry_now_ms()) {
+        let expiry_seconds = session.expiry_seconds;
+        let incident = QueueIncident::Expired { expiry_seconds };
+        change.report(name, incident, session.queue_messages());
+    }
     let was_counted = remove_session(change, name, &session)?;
     if was_counted && session.subscriptions == 0 {
         let ended = ended_row(name, session);

@@ -77,6 +77,11 @@ impl Report {
         self.checks.push(Check { name, result });
     }
 
+    pub(super) fn has_passed(&self, name: &str) -> bool {
+        let mut all = self.checks.iter();
+        all.any(|check| check.name == name && matches!(check.result, CheckResult::Ok { .. }))
+    }
+
     pub(super) fn failures(&self) -> usize {
         self.problems().count()
     }

@@ -115,9 +115,12 @@ pub(super) async fn check_topic(connected: Connected, topic: &str, report: &mut 
     let subscribed = report.add("policy for subscribing", subscribed);
     let mark = mark();
     let start = Instant::now();
-    let published = client
-        .publish_to(topic, mark.clone(), Qos::AtLeastOnce)
-        .await;
+    let publishing = client.publish_to(topic, mark.clone(), Qos::AtLeastOnce);
+    let Ok(published) = timeout(TIME_LIMIT, publishing).await else {
+        // A DISCONNECT would wait behind the message.
+        report.add::<()>("round trip", Err(unacknowledged()));
+        return;
+    };
     let published = allowed("publish", topic, published.map(drop));
     let published = report.add("policy for publishing", published);
     if subscribed.and(published).is_some() {
@@ -129,6 +132,17 @@ pub(super) async fn check_topic(connected: Connected, topic: &str, report: &mut 
         );
     }
     client.disconnect().await;
+}
+
+fn unacknowledged() -> Problem {
+    Problem::new(
+        format!(
+            "the message was not acknowledged within {} s",
+            TIME_LIMIT.as_secs()
+        ),
+        "a tenant that has room for it, and is below its rates",
+        "`tessera tenant health --tenant TENANT` names the queue or the limit for which publishers wait",
+    )
 }
 
 fn allowed(action: &str, topic: &str, outcome: Result<(), RequestError>) -> Outcome<()> {

@@ -1,0 +1,1 @@
+import{rn as e}from"./common.js";function t(){return`Messages wait in the backlog. When storage is full, ${{drop_oldest:`the oldest are dropped`,drop_newest:`new ones are dropped`,refuse_publisher:`publishers are refused`}[e().settings?.queue_overflow??``]??`publishers wait`}.`}export{t};
