@@ -132,13 +132,7 @@ async fn a_database_of_before_comes_over_with_all_its_quotas_and_settings() {
     let rig = Rig::start_upgraded_from(14, BEFORE).await;
 
     for (tenant, connections, publishes, source, settings) in [
-        (
-            "acme",
-            json!(5),
-            json!(700),
-            "override",
-            ["sticky", "wait"],
-        ),
+        ("acme", json!(5), json!(700), "override", ["sticky", "wait"]),
         (
             "beta",
             Value::Null,

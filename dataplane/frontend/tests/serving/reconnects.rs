@@ -21,7 +21,7 @@ pub(crate) async fn publish_and_leave(mut device: Device, count: u32) {
 
 #[tokio::test(start_paused = true)]
 async fn the_last_packets_of_a_connection_come_before_its_takeover() {
-    let harness = Harness::start().await;
+    let harness = Harness::start().await.unhurried();
     let mut dashboard = harness.connected(&Hello::new(ACME, "dashboard")).await;
     dashboard.subscribe("#", Qos::AtMostOnce).await;
     for hello in Hello::of_every_kind(ACME, "script") {

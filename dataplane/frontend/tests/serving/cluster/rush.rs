@@ -31,7 +31,7 @@ async fn watcher(cluster: &Cluster) -> Device {
 }
 
 fn limit_connects(cluster: &Cluster) {
-    let limits = free_but(LimitCode::ConnectsPerSecond, 3);
+    let limits = free_but(LimitCode::ConnectsPerSecond, 2);
     cluster.change(&set_tenant_with(ACME, limits, TenantSettings::default()));
 }
 
@@ -72,7 +72,7 @@ async fn only_a_device_that_stays_away_is_announced_and_other_wills_do_not_wait(
                 .unwrap()
         };
         let (_after, first_will) = tokio::join!(join_all(returning), dying);
-        assert!(began.elapsed() > 20 * SECOND);
+        assert!(began.elapsed() > 20 * SECOND, "{:?}", began.elapsed());
         assert_eq!(first_will, "bystander");
         let last_will = timeout(10 * SECOND, watcher.receive_payload()).await;
         assert_eq!(last_will.unwrap(), "away");
