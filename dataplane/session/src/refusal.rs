@@ -3,7 +3,7 @@
 use std::borrow::Cow;
 use std::fmt::Display;
 
-use tessera_mqtt::{DecodeError, LastPacket, ReasonCode, UserProperties};
+use tessera_mqtt::{DecodeError, LastPacket, PacketType, ReasonCode, UserProperties};
 
 /// The client has broken a rule of the protocol, or was refused in a way that needs the end of the
 /// connection. Pass it to [`Inbound::close`](crate::Inbound::close).
@@ -129,8 +129,9 @@ impl From<&Violation> for Refusal {
 impl From<&DecodeError> for Refusal {
     fn from(error: &DecodeError) -> Self {
         let mut violation = Violation::new(error.reason, error.to_string());
-        if let (ReasonCode::PacketTooLarge, LastPacket::Disconnect, Some(bound)) =
-            (error.reason, error.answer, error.bound)
+        // A CONNECT has a bound of its own.
+        if let (ReasonCode::PacketTooLarge, Some(bound)) = (error.reason, error.bound)
+            && error.packet != Some(PacketType::Connect)
         {
             violation = violation.of_limit("packet_bytes_max", bound);
         }
