@@ -240,11 +240,13 @@ fn at_the_limit_a_state_is_replaced_a_new_topic_waits_and_no_former_state_stays(
             ))
         };
         assert_eq!(sizes().await?, [300]);
-        tenant
-            .connect(2, "admin")
-            .await?
-            .publish(retained("picture", 0)?)
-            .await?;
+        let mut admin = tenant.speaking(V5).connect(2, "admin").await?;
+        let told = admin.publish(retained("door/d", 7)?).await;
+        assert!(
+            matches!(told, Err(Failure::Stopped(Stop::Refused(_)))),
+            "{told:?}"
+        );
+        admin.publish(retained("picture", 0)?).await?;
         assert!(matches!(lock.next().await?, Packet::PubAck(_)));
         assert_eq!(sizes().await?, [300, 7]);
         Ok(())

@@ -44,16 +44,17 @@ pub(super) const SLOWER_DELIVERY: AtLimit =
     both("its messages wait, as for a client that reads slowly; answers to its own packets do not");
 pub(super) const MEMORY: AtLimit = both(
     "a client for which 8 KiB wait has a full queue: QoS 0 is dropped, publishers of QoS 1 and 2 wait; \
-     if it takes nothing for a second, the setting queue_overflow decides",
+     if it takes nothing for 5 seconds, it is disconnected; another queue_overflow decides after a second",
 );
 pub(super) const SUBSCRIBE: AtLimit = AtLimit {
     v5: "SUBACK 0x97",
     v3: "SUBACK 0x80",
 };
-pub(super) const QUEUE: AtLimit = both("the setting queue_overflow decides");
+pub(super) const QUEUE: AtLimit =
+    both("PUBLISH waits, unless the tenant has chosen another queue_overflow");
 pub(super) const RETAIN: AtLimit = AtLimit {
-    v5: "PUBACK or PUBREC 0x97; present subscribers still get the message",
-    v3: "acknowledged and not retained; present subscribers still get the message",
+    v5: "a new topic waits for 10 seconds, and then gets PUBACK or PUBREC 0x97; with another queue_overflow, it is only delivered, and gets 0x97 at once",
+    v3: "a new topic waits; with another queue_overflow, it is acknowledged and only delivered",
 };
 pub(super) const PACKET: AtLimit = AtLimit {
     v5: "told in CONNACK; DISCONNECT 0x95",

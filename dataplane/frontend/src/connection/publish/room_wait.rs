@@ -30,6 +30,9 @@ const PAUSE_PER_PUBLISHER: Duration = Duration::from_millis(1);
 const PAUSE_FACTOR: u32 = 20;
 /// A wait is reported after this time, and again after each further one.
 const REPORT_AFTER: Duration = Duration::from_secs(1);
+/// No consumer makes room among retained messages, and the client's other messages wait behind this one. So a client that can be
+/// told is refused after this time.
+const RETAINED_WAIT_MAX: Duration = Duration::from_secs(10);
 
 /// What a check has found.
 enum Check {
@@ -73,7 +76,8 @@ impl Serving {
         received: ReceivedPublish,
     ) -> Result<Option<Box<Step>>, End> {
         let (publish, tenant) = (&received.publish, Arc::clone(&self.session.tenant));
-        let (mut waiting, mut reported_at, mut known_at) = (None, Instant::now(), Instant::now());
+        let since = Instant::now();
+        let (mut waiting, mut reported_at, mut known_at) = (None, since, since);
         loop {
             let began = Instant::now();
             let pause = match self.check_room(&publish.message).await? {
@@ -86,8 +90,7 @@ impl Serving {
                 Check::Unknown => OWN_MESSAGES_PAUSE
                     .max(known_at.elapsed() / 4)
                     .min(CHECK_PAUSE),
-                // The time of an HTTP request is bounded.
-                Check::Reached(limit) if self.session.is_inner() => {
+                Check::Reached(limit) if self.is_refused(limit, since.elapsed()) => {
                     return self.refuse_for_room(publish, limit).map(|()| None);
                 }
                 // The client sends the message again when it is back.
@@ -143,10 +146,15 @@ impl Serving {
         Ok(())
     }
 
+    /// The time of an HTTP request is bounded, so it never waits.
+    fn is_refused(&self, limit: LimitCode, waited: Duration) -> bool {
+        self.session.is_inner()
+            || (is_of_retained(limit) && self.link.is_v5() && waited >= RETAINED_WAIT_MAX)
+    }
+
     fn refuse_for_room(&mut self, publish: &InboundPublish, limit: LimitCode) -> Result<(), End> {
         let full = Full::at_limit(&self.session.tenant.limits, limit);
-        let refused = match [LimitCode::RetainedBytes, LimitCode::RetainedMessages].contains(&limit)
-        {
+        let refused = match is_of_retained(limit) {
             true => Refused::RetainedFull(full),
             false => Refused::QueueFull(full, None),
         };
@@ -166,6 +174,10 @@ impl Serving {
             .events
             .report_sample(Sampled::LimitReached, now, event);
     }
+}
+
+fn is_of_retained(limit: LimitCode) -> bool {
+    [LimitCode::RetainedBytes, LimitCode::RetainedMessages].contains(&limit)
 }
 
 /// It varies, so that publishers do not find room in the same order each time.
