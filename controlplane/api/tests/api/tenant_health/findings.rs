@@ -107,7 +107,7 @@ async fn dead_letters_count_while_they_remain_and_a_webhook_until_it_works_or_is
             .await;
         assert_eq!(of_acme(&rig).await, expected);
     }
-    let deleted = rig.call(reqwest::Method::DELETE, path).send().await;
+    let deleted = rig.delete(path).send().await;
     assert!(deleted.status < 300, "{}", deleted.text);
     assert_eq!(of_acme(&rig).await, "acme healthy");
 }
