@@ -251,6 +251,9 @@ fn raise_limits(plan: &Value, limits: &mut Value) {
             false => &mut limit["limit"],
         };
         *value = json!(value.as_u64().zip(today).map(|(old, new)| old.max(new)));
+        // That member is left out if it is unlimited.
+        let members = limit.as_object_mut().unwrap();
+        members.retain(|name, value| name != "uncapped_limit" || !value.is_null());
     }
 }
 
