@@ -80,6 +80,8 @@ const (
 	EventConnectionRefused    = "tessera.connection.refused.v1"
 	EventSessionBegun         = "tessera.session.begun.v1"
 	EventSessionEnded         = "tessera.session.ended.v1"
+	EventSessionExpiring      = "tessera.session.expiring.v1"
+	EventSessionExpired       = "tessera.session.expired.v1"
 	EventSubscriptionRefused  = "tessera.subscription.refused.v1"
 	EventPublishRefused       = "tessera.publish.refused.v1"
 	EventLimitReached         = "tessera.limit.reached.v1"

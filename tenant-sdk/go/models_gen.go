@@ -879,13 +879,13 @@ type EventData struct {
 	Count *int64 `json:"count,omitzero"`
 	// `client.disconnected`: `client`, `server` or `network`.
 	EndedBy string `json:"ended_by,omitzero"`
-	// `session.begun`: how long the session lasts without a connection.
+	// `session.begun`: how long the session lasts without a connection. `session.expiring`: how long it still does.
 	ExpirySeconds *int64 `json:"expiry_seconds,omitzero"`
-	// `connection.refused` and `integration.*`: what has happened, and what to do.
+	// `connection.refused`, `limit.usage` and `integration.*`: what has happened, and what to do.
 	Explanation string `json:"explanation,omitzero"`
 	// `subscription.refused`: the topic filter.
 	Filter string `json:"filter,omitzero"`
-	// `integration.*`: the name of the integration.
+	// `integration.*` and `limit.usage`: the name of the integration.
 	Integration string `json:"integration,omitzero"`
 	// `integration.*`: its id.
 	IntegrationID string `json:"integration_id,omitzero"`
@@ -899,6 +899,9 @@ type EventData struct {
 	Percent *int64 `json:"percent,omitzero"`
 	// `client.connected`: the version of MQTT, such as `MQTT 5`.
 	Protocol string `json:"protocol,omitzero"`
+	// `limit.usage` of queues: the largest one. It is a client identifier, the filter of a shared subscription, or, with
+	// `integration`, `backlog` or `dead_letters`.
+	Queue string `json:"queue,omitzero"`
 	// Why something has ended, was refused or was dropped.
 	Reason string `json:"reason,omitzero"`
 	// In events of the log: a number that rises with each event of the same client.
@@ -1017,10 +1020,14 @@ type HTTPTarget struct {
 
 // HealthProblem is one problem of a tenant.
 type HealthProblem struct {
+	// What ends it, with the command if there is one.
+	Advice string `json:"advice,omitzero"`
 	// What is wrong, in words for people.
 	Detail string `json:"detail"`
 	// What it is about.
 	Kind HealthProblemKind `json:"kind"`
+	// The queue that it is about. For storage that fills up, that is the largest one.
+	Queue *HealthQueue `json:"queue,omitzero"`
 }
 
 // HealthProblemKind says what a problem of a tenant is about. More kinds may come in v1.
@@ -1042,7 +1049,32 @@ const (
 	HealthProblemKindIntegrationPaused      HealthProblemKind = "integration_paused"
 	HealthProblemKindIntegrationUnconfirmed HealthProblemKind = "integration_unconfirmed"
 	HealthProblemKindNearLimit              HealthProblemKind = "near_limit"
+	HealthProblemKindPublishersWaiting      HealthProblemKind = "publishers_waiting"
+	HealthProblemKindStorageFilling         HealthProblemKind = "storage_filling"
+	HealthProblemKindSessionExpiring        HealthProblemKind = "session_expiring"
+	HealthProblemKindSessionExpired         HealthProblemKind = "session_expired"
+	HealthProblemKindWebhookFailing         HealthProblemKind = "webhook_failing"
 	HealthProblemKindUnknown                HealthProblemKind = "unknown"
+)
+
+// HealthQueue is the queue that a problem is about.
+type HealthQueue struct {
+	// Whose it is.
+	Kind HealthQueueKind `json:"kind"`
+	// The client identifier, the filter of the shared subscription, or the name of the integration.
+	Name string `json:"name"`
+}
+
+// HealthQueueKind is whose queue a problem is about. More kinds may come in v1.
+type HealthQueueKind string
+
+// The values of [HealthQueueKind]. A newer server may send others.
+const (
+	HealthQueueKindClient             HealthQueueKind = "client"
+	HealthQueueKindSharedSubscription HealthQueueKind = "shared_subscription"
+	HealthQueueKindBacklog            HealthQueueKind = "backlog"
+	HealthQueueKindDeadLetters        HealthQueueKind = "dead_letters"
+	HealthQueueKindUnknown            HealthQueueKind = "unknown"
 )
 
 // HealthState says what the problems of a tenant amount to. More states may come in v1.
@@ -2423,8 +2455,8 @@ const (
 	PolicyEffectDeny  PolicyEffect = "deny"
 )
 
-// PolicyPreview says what other statements would do to the connections that use a shared policy. Each counts once, for
-// its gravest effect.
+// PolicyPreview says what other statements would do to the connections and queues that use a shared policy. Each
+// connection counts once, for its gravest effect.
 type PolicyPreview struct {
 	// Among them, those that would end: they may not connect, or may not keep a subscription.
 	Disconnected int64 `json:"disconnected"`
@@ -2432,12 +2464,17 @@ type PolicyPreview struct {
 	Examined int64 `json:"examined"`
 	// At most 20 of the affected connections, the gravest first.
 	Examples []AffectedConnection `json:"examples"`
-	// Those with a subscription that would get only a part of what it matches (setting `wide_subscriptions`).
+	// Those with a subscription that would get only a part of what it matches, or nothing, while the connection stays.
 	Filtered int64 `json:"filtered"`
 	// Live nodes that did not answer. Their connections are in no count.
 	NodesMissing int64 `json:"nodes_missing"`
 	// Connections that may use the policy, but were not judged: they were too busy, or beyond the 10,000 of their node.
 	NotExamined int64 `json:"not_examined"`
+	// Messages in the queues of sessions, online or offline, that their readers would not be allowed to get. Such a
+	// message is dropped when it is due.
+	QueuedDenied *int64 `json:"queued_denied,omitzero"`
+	// There may be more of those, because not all queued messages were judged. A preview judges up to 100,000.
+	QueuedIncomplete bool `json:"queued_incomplete,omitzero"`
 	// Those that may publish to their last topic now, but could not then.
 	Refused int64 `json:"refused"`
 }
@@ -2635,11 +2672,13 @@ const (
 	QueueKindUnknown            QueueKind = "unknown"
 )
 
-// QueueOverflow says what happens when the queue of a persistent session is full.
+// QueueOverflow says what happens when the tenant's storage, or one queue, is full. It also holds for the backlogs of
+// integrations.
 type QueueOverflow string
 
 // The values of [QueueOverflow]. A newer server may send others.
 const (
+	QueueOverflowWait            QueueOverflow = "wait"
 	QueueOverflowDropOldest      QueueOverflow = "drop_oldest"
 	QueueOverflowDropNewest      QueueOverflow = "drop_newest"
 	QueueOverflowRefusePublisher QueueOverflow = "refuse_publisher"
@@ -3562,7 +3601,7 @@ type TenantSettings struct {
 	OverRate OverRate `json:"over_rate,omitzero"`
 	// The MQTT versions that clients can use. Others get CONNACK 0x84 (MQTT 3: 0x01).
 	ProtocolVersions ProtocolVersions `json:"protocol_versions,omitzero"`
-	// What happens when the queue of a persistent session is full.
+	// What happens when the tenant's storage, or one queue, is full. It also holds for the backlogs of integrations.
 	QueueOverflow QueueOverflow `json:"queue_overflow,omitzero"`
 	// Whether clients can publish retained messages. If not, doing so ends the connection with 0x9A (MQTT 3: it is
 	// acknowledged and dropped).

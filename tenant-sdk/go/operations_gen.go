@@ -2593,10 +2593,11 @@ func (p GetDropsParams) apply(r *request) error {
 	return r.requireOperation("GetDrops")
 }
 
-// PreviewPolicy tells what other statements of a shared policy would do to the devices that are connected now.
+// PreviewPolicy tells what other statements of a shared policy would do to connected devices and to queued messages.
 //
 // Nothing is changed. Each connection that uses the policy judges its subscriptions and the topic to which it
-// published last. Wills and offline sessions are not judged. A tenant has one preview at a time; another one gets 429.
+// published last. The queues of all sessions are judged, but no wills. A tenant has one preview at a time; another one
+// gets 429.
 //
 // It calls POST /v1/tenants/{tenant}/policies/{policy}/preview. Options: [IdempotencyKey].
 //
@@ -2727,8 +2728,9 @@ type ListEventsParams struct {
 	// Only those that came after the event with this `cursor`.
 	After string
 	// Only those of this type. One of `tessera.client.connected.v1`, `tessera.client.disconnected.v1`,
-	// `tessera.session.begun.v1`, `tessera.session.ended.v1`, `tessera.limit.usage.v1`, `tessera.spend.reached.v1`,
-	// `tessera.integration.failing.v1`, `tessera.integration.dropping.v1`, `tessera.integration.recovered.v1`.
+	// `tessera.session.begun.v1`, `tessera.session.ended.v1`, `tessera.session.expiring.v1`, `tessera.session.expired.v1`,
+	// `tessera.limit.usage.v1`, `tessera.spend.reached.v1`, `tessera.integration.failing.v1`,
+	// `tessera.integration.dropping.v1`, `tessera.integration.recovered.v1`.
 	Type string
 	// Only those about this client.
 	ClientID string
@@ -2827,8 +2829,9 @@ type StreamEventsParams struct {
 	// Begins after the event with this `cursor`. Without it, the stream begins now.
 	After string
 	// Only those of this type. One of `tessera.client.connected.v1`, `tessera.client.disconnected.v1`,
-	// `tessera.session.begun.v1`, `tessera.session.ended.v1`, `tessera.limit.usage.v1`, `tessera.spend.reached.v1`,
-	// `tessera.integration.failing.v1`, `tessera.integration.dropping.v1`, `tessera.integration.recovered.v1`.
+	// `tessera.session.begun.v1`, `tessera.session.ended.v1`, `tessera.session.expiring.v1`, `tessera.session.expired.v1`,
+	// `tessera.limit.usage.v1`, `tessera.spend.reached.v1`, `tessera.integration.failing.v1`,
+	// `tessera.integration.dropping.v1`, `tessera.integration.recovered.v1`.
 	Type string
 	// Only those about this client.
 	ClientID string
@@ -2869,8 +2872,9 @@ type StreamOrganizationEventsParams struct {
 	// Begins after the event with this `cursor`. Without it, the stream begins now.
 	After string
 	// Only those of this type. One of `tessera.client.connected.v1`, `tessera.client.disconnected.v1`,
-	// `tessera.session.begun.v1`, `tessera.session.ended.v1`, `tessera.limit.usage.v1`, `tessera.spend.reached.v1`,
-	// `tessera.integration.failing.v1`, `tessera.integration.dropping.v1`, `tessera.integration.recovered.v1`.
+	// `tessera.session.begun.v1`, `tessera.session.ended.v1`, `tessera.session.expiring.v1`, `tessera.session.expired.v1`,
+	// `tessera.limit.usage.v1`, `tessera.spend.reached.v1`, `tessera.integration.failing.v1`,
+	// `tessera.integration.dropping.v1`, `tessera.integration.recovered.v1`.
 	Type string
 	// Only those about this client.
 	ClientID string

@@ -1363,13 +1363,15 @@ class EventData(TypedDict):
     ended_by: NotRequired[str]
     """`client.disconnected`: `client`, `server` or `network`."""
     expiry_seconds: NotRequired[int]
-    """`session.begun`: how long the session lasts without a connection."""
+    """`session.begun`: how long the session lasts without a connection. `session.expiring`: how long it still
+    does.
+    """
     explanation: NotRequired[str]
-    """`connection.refused` and `integration.*`: what has happened, and what to do."""
+    """`connection.refused`, `limit.usage` and `integration.*`: what has happened, and what to do."""
     filter: NotRequired[str]
     """`subscription.refused`: the topic filter."""
     integration: NotRequired[str]
-    """`integration.*`: the name of the integration."""
+    """`integration.*` and `limit.usage`: the name of the integration."""
     integration_id: NotRequired[str]
     """`integration.*`: its id."""
     limit: NotRequired[str]
@@ -1382,6 +1384,10 @@ class EventData(TypedDict):
     """`limit.usage` and `spend.reached`: the share that was reached."""
     protocol: NotRequired[str]
     """`client.connected`: the version of MQTT, such as `MQTT 5`."""
+    queue: NotRequired[str]
+    """`limit.usage` of queues: the largest one. It is a client identifier, the filter of a shared subscription,
+    or, with `integration`, `backlog` or `dead_letters`.
+    """
     reason: NotRequired[str]
     """Why something has ended, was refused or was dropped."""
     sequence: NotRequired[int]
@@ -1492,7 +1498,7 @@ class EventWebhook(TypedDict):
 class EventWebhookPut(TypedDict):
     """`PUT /v1/tenants/{tenant}/event-webhooks/{event_webhook}`"""
 
-    events: NotRequired[list[Literal["tessera.client.connected.v1", "tessera.client.disconnected.v1", "tessera.connection.refused.v1", "tessera.session.begun.v1", "tessera.session.ended.v1", "tessera.subscription.refused.v1", "tessera.publish.refused.v1", "tessera.limit.reached.v1", "tessera.limit.usage.v1", "tessera.spend.reached.v1", "tessera.integration.failing.v1", "tessera.integration.dropping.v1", "tessera.integration.recovered.v1", "tessera.messages.received.v1", "tessera.messages.retained.v1", "tessera.messages.delivered.v1", "tessera.messages.dropped.v1", "tessera.events.dropped.v1"]]]
+    events: NotRequired[list[Literal["tessera.client.connected.v1", "tessera.client.disconnected.v1", "tessera.connection.refused.v1", "tessera.session.begun.v1", "tessera.session.ended.v1", "tessera.session.expiring.v1", "tessera.session.expired.v1", "tessera.subscription.refused.v1", "tessera.publish.refused.v1", "tessera.limit.reached.v1", "tessera.limit.usage.v1", "tessera.spend.reached.v1", "tessera.integration.failing.v1", "tessera.integration.dropping.v1", "tessera.integration.recovered.v1", "tessera.messages.received.v1", "tessera.messages.retained.v1", "tessera.messages.delivered.v1", "tessera.messages.dropped.v1", "tessera.events.dropped.v1"]]]
     """The types of events that it gets; all if there are none."""
     format: NotRequired[WebhookFormat | None]
     """How many events a request has; `batch` if it is absent."""
@@ -1590,17 +1596,34 @@ class Health(TypedDict):
     """The version of the control plane."""
 
 
-HealthProblemKind = Literal["suspended", "no_reports", "no_quorum", "no_worker", "integration_failing", "dropping", "template_error", "limit_exceeded", "messages_refused", "dead_letters", "integration_behind", "integration_paused", "integration_unconfirmed", "near_limit", "unknown"]
+HealthProblemKind = Literal["suspended", "no_reports", "no_quorum", "no_worker", "integration_failing", "dropping", "template_error", "limit_exceeded", "messages_refused", "dead_letters", "integration_behind", "integration_paused", "integration_unconfirmed", "near_limit", "publishers_waiting", "storage_filling", "session_expiring", "session_expired", "webhook_failing", "unknown"]
 """What a problem of a tenant is about. More kinds may come in v1."""
+
+
+HealthQueueKind = Literal["client", "shared_subscription", "backlog", "dead_letters", "unknown"]
+"""Whose queue a problem is about. More kinds may come in v1."""
+
+
+class HealthQueue(TypedDict):
+    """The queue that a problem is about."""
+
+    kind: HealthQueueKind
+    """Whose it is."""
+    name: str
+    """The client identifier, the filter of the shared subscription, or the name of the integration."""
 
 
 class HealthProblem(TypedDict):
     """One problem of a tenant."""
 
+    advice: NotRequired[str]
+    """What ends it, with the command if there is one."""
     detail: str
     """What is wrong, in words for people."""
     kind: HealthProblemKind
     """What it is about."""
+    queue: NotRequired[HealthQueue]
+    """The queue that it is about. For storage that fills up, that is the largest one."""
 
 
 HealthState = Literal["failing", "warning", "healthy", "unknown"]
@@ -3053,7 +3076,7 @@ class PlanQuotas(TypedDict):
     outbound_bytes_per_second: NotRequired[PlanQuota]
     """Data delivered per second, counted once for each subscriber."""
     packet_bytes_max: NotRequired[PlanQuota]
-    """Size of any packet after CONNECT. Unlimited means 1 MiB."""
+    """Size of any packet after CONNECT."""
     publishes_per_second: NotRequired[PlanQuota]
     """Messages published per second by all clients. Bursts of up to two seconds' worth are allowed."""
     queue_bytes: NotRequired[PlanQuota]
@@ -3221,8 +3244,8 @@ class PolicyDecision(TypedDict):
 
 
 class PolicyPreview(TypedDict):
-    """What other statements would do to the connections that use a shared policy. Each counts once, for its
-    gravest effect.
+    """What other statements would do to the connections and queues that use a shared policy. Each connection
+    counts once, for its gravest effect.
     """
 
     disconnected: int
@@ -3232,13 +3255,21 @@ class PolicyPreview(TypedDict):
     examples: list[AffectedConnection]
     """At most 20 of the affected connections, the gravest first."""
     filtered: int
-    """Those with a subscription that would get only a part of what it matches (setting `wide_subscriptions`)."""
+    """Those with a subscription that would get only a part of what it matches, or nothing, while the connection
+    stays.
+    """
     nodes_missing: int
     """Live nodes that did not answer. Their connections are in no count."""
     not_examined: int
     """Connections that may use the policy, but were not judged: they were too busy, or beyond the 10,000 of
     their node.
     """
+    queued_denied: NotRequired[int]
+    """Messages in the queues of sessions, online or offline, that their readers would not be allowed to get.
+    Such a message is dropped when it is due.
+    """
+    queued_incomplete: NotRequired[bool]
+    """There may be more of those, because not all queued messages were judged. A preview judges up to 100,000."""
     refused: int
     """Those that may publish to their last topic now, but could not then."""
 
@@ -3353,8 +3384,10 @@ class Queue(TypedDict):
     """How many messages it has, including expired ones that are not removed yet."""
 
 
-QueueOverflow = Literal["drop_oldest", "drop_newest", "refuse_publisher"]
-"""What happens when the queue of a persistent session is full."""
+QueueOverflow = Literal["wait", "drop_oldest", "drop_newest", "refuse_publisher"]
+"""What happens when the tenant's storage, or one queue, is full. It also holds for the backlogs of
+integrations.
+"""
 
 
 class QueuedMessage(TypedDict):
@@ -3820,7 +3853,7 @@ class SettingChoices(TypedDict):
     maximum_qos: NotRequired[Literal["0", "1", "2"]]
     over_rate: NotRequired[Literal["refuse", "wait"]]
     protocol_versions: NotRequired[Literal["all", "only_3", "from_3_1_1", "only_5"]]
-    queue_overflow: NotRequired[Literal["drop_oldest", "drop_newest", "refuse_publisher"]]
+    queue_overflow: NotRequired[Literal["wait", "drop_oldest", "drop_newest", "refuse_publisher"]]
     retain_available: NotRequired[Literal["yes", "no"]]
     session_handover: NotRequired[Literal["same_login", "credentials_and_authorities", "all_logins"]]
     shared_subscription_strategy: NotRequired[Literal["random", "round_robin", "sticky"]]
@@ -4319,7 +4352,9 @@ class TenantSettings(TypedDict):
     protocol_versions: NotRequired[ProtocolVersions]
     """The MQTT versions that clients can use. Others get CONNACK 0x84 (MQTT 3: 0x01)."""
     queue_overflow: NotRequired[QueueOverflow]
-    """What happens when the queue of a persistent session is full."""
+    """What happens when the tenant's storage, or one queue, is full. It also holds for the backlogs of
+    integrations.
+    """
     retain_available: NotRequired[RetainAvailable]
     """Whether clients can publish retained messages. If not, doing so ends the connection with 0x9A (MQTT 3: it
     is acknowledged and dropped).
@@ -4497,7 +4532,7 @@ class TenantSettingsPatch(TypedDict):
     maximum_qos: NotRequired[Literal["0", "1", "2"] | None]
     over_rate: NotRequired[Literal["refuse", "wait"] | None]
     protocol_versions: NotRequired[Literal["all", "only_3", "from_3_1_1", "only_5"] | None]
-    queue_overflow: NotRequired[Literal["drop_oldest", "drop_newest", "refuse_publisher"] | None]
+    queue_overflow: NotRequired[Literal["wait", "drop_oldest", "drop_newest", "refuse_publisher"] | None]
     retain_available: NotRequired[Literal["yes", "no"] | None]
     session_handover: NotRequired[Literal["same_login", "credentials_and_authorities", "all_logins"] | None]
     shared_subscription_strategy: NotRequired[Literal["random", "round_robin", "sticky"] | None]

@@ -1133,13 +1133,13 @@ export interface EventData {
   count?: number | undefined;
   /** `client.disconnected`: `client`, `server` or `network`. */
   ended_by?: string | undefined;
-  /** `session.begun`: how long the session lasts without a connection. */
+  /** `session.begun`: how long the session lasts without a connection. `session.expiring`: how long it still does. */
   expiry_seconds?: number | undefined;
-  /** `connection.refused` and `integration.*`: what has happened, and what to do. */
+  /** `connection.refused`, `limit.usage` and `integration.*`: what has happened, and what to do. */
   explanation?: string | undefined;
   /** `subscription.refused`: the topic filter. */
   filter?: string | undefined;
-  /** `integration.*`: the name of the integration. */
+  /** `integration.*` and `limit.usage`: the name of the integration. */
   integration?: string | undefined;
   /** `integration.*`: its id. */
   integration_id?: string | undefined;
@@ -1153,6 +1153,11 @@ export interface EventData {
   percent?: number | undefined;
   /** `client.connected`: the version of MQTT, such as `MQTT 5`. */
   protocol?: string | undefined;
+  /**
+   * `limit.usage` of queues: the largest one. It is a client identifier, the filter of a shared subscription, or,
+   * with `integration`, `backlog` or `dead_letters`.
+   */
+  queue?: string | undefined;
   /** Why something has ended, was refused or was dropped. */
   reason?: string | undefined;
   /** In events of the log: a number that rises with each event of the same client. */
@@ -1226,7 +1231,7 @@ export interface EventWebhook {
 /** `PUT /v1/tenants/{tenant}/event-webhooks/{event_webhook}` */
 export interface EventWebhookPut {
   /** The types of events that it gets; all if there are none. */
-  events?: ("tessera.client.connected.v1" | "tessera.client.disconnected.v1" | "tessera.connection.refused.v1" | "tessera.session.begun.v1" | "tessera.session.ended.v1" | "tessera.subscription.refused.v1" | "tessera.publish.refused.v1" | "tessera.limit.reached.v1" | "tessera.limit.usage.v1" | "tessera.spend.reached.v1" | "tessera.integration.failing.v1" | "tessera.integration.dropping.v1" | "tessera.integration.recovered.v1" | "tessera.messages.received.v1" | "tessera.messages.retained.v1" | "tessera.messages.delivered.v1" | "tessera.messages.dropped.v1" | "tessera.events.dropped.v1")[] | undefined;
+  events?: ("tessera.client.connected.v1" | "tessera.client.disconnected.v1" | "tessera.connection.refused.v1" | "tessera.session.begun.v1" | "tessera.session.ended.v1" | "tessera.session.expiring.v1" | "tessera.session.expired.v1" | "tessera.subscription.refused.v1" | "tessera.publish.refused.v1" | "tessera.limit.reached.v1" | "tessera.limit.usage.v1" | "tessera.spend.reached.v1" | "tessera.integration.failing.v1" | "tessera.integration.dropping.v1" | "tessera.integration.recovered.v1" | "tessera.messages.received.v1" | "tessera.messages.retained.v1" | "tessera.messages.delivered.v1" | "tessera.messages.dropped.v1" | "tessera.events.dropped.v1")[] | undefined;
   /** How many events a request has; `batch` if it is absent. */
   format?: WebhookFormat | null | undefined;
   /**
@@ -1277,14 +1282,29 @@ export interface Health {
 
 /** One problem of a tenant. */
 export interface HealthProblem {
+  /** What ends it, with the command if there is one. */
+  advice?: string | undefined;
   /** What is wrong, in words for people. */
   detail: string;
   /** What it is about. */
   kind: HealthProblemKind;
+  /** The queue that it is about. For storage that fills up, that is the largest one. */
+  queue?: HealthQueue | undefined;
 }
 
 /** What a problem of a tenant is about. More kinds may come in v1. */
-export type HealthProblemKind = "suspended" | "no_reports" | "no_quorum" | "no_worker" | "integration_failing" | "dropping" | "template_error" | "limit_exceeded" | "messages_refused" | "dead_letters" | "integration_behind" | "integration_paused" | "integration_unconfirmed" | "near_limit" | "unknown";
+export type HealthProblemKind = "suspended" | "no_reports" | "no_quorum" | "no_worker" | "integration_failing" | "dropping" | "template_error" | "limit_exceeded" | "messages_refused" | "dead_letters" | "integration_behind" | "integration_paused" | "integration_unconfirmed" | "near_limit" | "publishers_waiting" | "storage_filling" | "session_expiring" | "session_expired" | "webhook_failing" | "unknown";
+
+/** The queue that a problem is about. */
+export interface HealthQueue {
+  /** Whose it is. */
+  kind: HealthQueueKind;
+  /** The client identifier, the filter of the shared subscription, or the name of the integration. */
+  name: string;
+}
+
+/** Whose queue a problem is about. More kinds may come in v1. */
+export type HealthQueueKind = "client" | "shared_subscription" | "backlog" | "dead_letters" | "unknown";
 
 /** What the problems of a tenant amount to. More states may come in v1. */
 export type HealthState = "failing" | "warning" | "healthy" | "unknown";
@@ -2714,7 +2734,7 @@ export interface PlanQuotas {
   message_expiry_max_seconds?: PlanQuota | undefined;
   /** Data delivered per second, counted once for each subscriber. */
   outbound_bytes_per_second?: PlanQuota | undefined;
-  /** Size of any packet after CONNECT. Unlimited means 1 MiB. */
+  /** Size of any packet after CONNECT. */
   packet_bytes_max?: PlanQuota | undefined;
   /** Messages published per second by all clients. Bursts of up to two seconds' worth are allowed. */
   publishes_per_second?: PlanQuota | undefined;
@@ -2825,8 +2845,8 @@ export interface PolicyDecision {
 export type PolicyEffect = "allow" | "deny";
 
 /**
- * What other statements would do to the connections that use a shared policy. Each counts once, for its gravest
- * effect.
+ * What other statements would do to the connections and queues that use a shared policy. Each connection counts
+ * once, for its gravest effect.
  */
 export interface PolicyPreview {
   /** Among them, those that would end: they may not connect, or may not keep a subscription. */
@@ -2835,7 +2855,10 @@ export interface PolicyPreview {
   examined: number;
   /** At most 20 of the affected connections, the gravest first. */
   examples: AffectedConnection[];
-  /** Those with a subscription that would get only a part of what it matches (setting `wide_subscriptions`). */
+  /**
+   * Those with a subscription that would get only a part of what it matches, or nothing, while the connection
+   * stays.
+   */
   filtered: number;
   /** Live nodes that did not answer. Their connections are in no count. */
   nodes_missing: number;
@@ -2844,6 +2867,13 @@ export interface PolicyPreview {
    * node.
    */
   not_examined: number;
+  /**
+   * Messages in the queues of sessions, online or offline, that their readers would not be allowed to get. Such a
+   * message is dropped when it is due.
+   */
+  queued_denied?: number | undefined;
+  /** There may be more of those, because not all queued messages were judged. A preview judges up to 100,000. */
+  queued_incomplete?: boolean | undefined;
   /** Those that may publish to their last topic now, but could not then. */
   refused: number;
 }
@@ -3042,8 +3072,8 @@ export interface Queue {
 /** Whose a queue is. */
 export type QueueKind = "session" | "shared_subscription" | "backlog" | "dead_letters" | "unknown";
 
-/** What happens when the queue of a persistent session is full. */
-export type QueueOverflow = "drop_oldest" | "drop_newest" | "refuse_publisher";
+/** What happens when the tenant's storage, or one queue, is full. It also holds for the backlogs of integrations. */
+export type QueueOverflow = "wait" | "drop_oldest" | "drop_newest" | "refuse_publisher";
 
 /** A message that waits in a queue, or that its receiver has not acknowledged. */
 export interface QueuedMessage {
@@ -3550,7 +3580,7 @@ export interface SettingChoices {
   maximum_qos?: "0" | "1" | "2" | undefined;
   over_rate?: "refuse" | "wait" | undefined;
   protocol_versions?: "all" | "only_3" | "from_3_1_1" | "only_5" | undefined;
-  queue_overflow?: "drop_oldest" | "drop_newest" | "refuse_publisher" | undefined;
+  queue_overflow?: "wait" | "drop_oldest" | "drop_newest" | "refuse_publisher" | undefined;
   retain_available?: "yes" | "no" | undefined;
   session_handover?: "same_login" | "credentials_and_authorities" | "all_logins" | undefined;
   shared_subscription_strategy?: "random" | "round_robin" | "sticky" | undefined;
@@ -4085,7 +4115,7 @@ export interface TenantSettings {
   over_rate?: OverRate | undefined;
   /** The MQTT versions that clients can use. Others get CONNACK 0x84 (MQTT 3: 0x01). */
   protocol_versions?: ProtocolVersions | undefined;
-  /** What happens when the queue of a persistent session is full. */
+  /** What happens when the tenant's storage, or one queue, is full. It also holds for the backlogs of integrations. */
   queue_overflow?: QueueOverflow | undefined;
   /**
    * Whether clients can publish retained messages. If not, doing so ends the connection with 0x9A (MQTT 3: it is
@@ -4123,7 +4153,7 @@ export interface TenantSettingsPatch {
   maximum_qos?: "0" | "1" | "2" | null | undefined;
   over_rate?: "refuse" | "wait" | null | undefined;
   protocol_versions?: "all" | "only_3" | "from_3_1_1" | "only_5" | null | undefined;
-  queue_overflow?: "drop_oldest" | "drop_newest" | "refuse_publisher" | null | undefined;
+  queue_overflow?: "wait" | "drop_oldest" | "drop_newest" | "refuse_publisher" | null | undefined;
   retain_available?: "yes" | "no" | null | undefined;
   session_handover?: "same_login" | "credentials_and_authorities" | "all_logins" | null | undefined;
   shared_subscription_strategy?: "random" | "round_robin" | "sticky" | null | undefined;

@@ -5832,11 +5832,11 @@ export class Operations {
   }
 
   /**
-   * Tells what other statements of a shared policy would do to the devices that are connected now.
+   * Tells what other statements of a shared policy would do to connected devices and to queued messages.
    *
    * Nothing is changed. Each connection that uses the policy judges its subscriptions and the topic to which it
-   * published last. Wills and offline sessions are not judged. A tenant has one preview at a time; another one gets
-   * 429.
+   * published last. The queues of all sessions are judged, but no wills. A tenant has one preview at a time;
+   * another one gets 429.
    *
    * `POST /v1/tenants/{tenant}/policies/{policy}/preview`
    *
@@ -6798,10 +6798,11 @@ export interface StreamOrganizationEventsParams extends ResumeOptions {
   after?: string | undefined;
   /**
    * Only those of this type. One of `tessera.client.connected.v1`, `tessera.client.disconnected.v1`,
-   * `tessera.session.begun.v1`, `tessera.session.ended.v1`, `tessera.limit.usage.v1`, `tessera.spend.reached.v1`,
+   * `tessera.session.begun.v1`, `tessera.session.ended.v1`, `tessera.session.expiring.v1`,
+   * `tessera.session.expired.v1`, `tessera.limit.usage.v1`, `tessera.spend.reached.v1`,
    * `tessera.integration.failing.v1`, `tessera.integration.dropping.v1`, `tessera.integration.recovered.v1`.
    */
-  type?: "tessera.client.connected.v1" | "tessera.client.disconnected.v1" | "tessera.session.begun.v1" | "tessera.session.ended.v1" | "tessera.limit.usage.v1" | "tessera.spend.reached.v1" | "tessera.integration.failing.v1" | "tessera.integration.dropping.v1" | "tessera.integration.recovered.v1" | undefined;
+  type?: "tessera.client.connected.v1" | "tessera.client.disconnected.v1" | "tessera.session.begun.v1" | "tessera.session.ended.v1" | "tessera.session.expiring.v1" | "tessera.session.expired.v1" | "tessera.limit.usage.v1" | "tessera.spend.reached.v1" | "tessera.integration.failing.v1" | "tessera.integration.dropping.v1" | "tessera.integration.recovered.v1" | undefined;
   /** Only those about this client. */
   clientId?: string | undefined;
 }
@@ -8028,10 +8029,11 @@ export interface ListEventsParams extends CallOptions {
   after?: string | undefined;
   /**
    * Only those of this type. One of `tessera.client.connected.v1`, `tessera.client.disconnected.v1`,
-   * `tessera.session.begun.v1`, `tessera.session.ended.v1`, `tessera.limit.usage.v1`, `tessera.spend.reached.v1`,
+   * `tessera.session.begun.v1`, `tessera.session.ended.v1`, `tessera.session.expiring.v1`,
+   * `tessera.session.expired.v1`, `tessera.limit.usage.v1`, `tessera.spend.reached.v1`,
    * `tessera.integration.failing.v1`, `tessera.integration.dropping.v1`, `tessera.integration.recovered.v1`.
    */
-  type?: "tessera.client.connected.v1" | "tessera.client.disconnected.v1" | "tessera.session.begun.v1" | "tessera.session.ended.v1" | "tessera.limit.usage.v1" | "tessera.spend.reached.v1" | "tessera.integration.failing.v1" | "tessera.integration.dropping.v1" | "tessera.integration.recovered.v1" | undefined;
+  type?: "tessera.client.connected.v1" | "tessera.client.disconnected.v1" | "tessera.session.begun.v1" | "tessera.session.ended.v1" | "tessera.session.expiring.v1" | "tessera.session.expired.v1" | "tessera.limit.usage.v1" | "tessera.spend.reached.v1" | "tessera.integration.failing.v1" | "tessera.integration.dropping.v1" | "tessera.integration.recovered.v1" | undefined;
   /** Only those about this client. */
   clientId?: string | undefined;
   /** Which come first; the oldest unless given. One of `oldest`, `newest`. */
@@ -8044,10 +8046,11 @@ export interface StreamEventsParams extends ResumeOptions {
   after?: string | undefined;
   /**
    * Only those of this type. One of `tessera.client.connected.v1`, `tessera.client.disconnected.v1`,
-   * `tessera.session.begun.v1`, `tessera.session.ended.v1`, `tessera.limit.usage.v1`, `tessera.spend.reached.v1`,
+   * `tessera.session.begun.v1`, `tessera.session.ended.v1`, `tessera.session.expiring.v1`,
+   * `tessera.session.expired.v1`, `tessera.limit.usage.v1`, `tessera.spend.reached.v1`,
    * `tessera.integration.failing.v1`, `tessera.integration.dropping.v1`, `tessera.integration.recovered.v1`.
    */
-  type?: "tessera.client.connected.v1" | "tessera.client.disconnected.v1" | "tessera.session.begun.v1" | "tessera.session.ended.v1" | "tessera.limit.usage.v1" | "tessera.spend.reached.v1" | "tessera.integration.failing.v1" | "tessera.integration.dropping.v1" | "tessera.integration.recovered.v1" | undefined;
+  type?: "tessera.client.connected.v1" | "tessera.client.disconnected.v1" | "tessera.session.begun.v1" | "tessera.session.ended.v1" | "tessera.session.expiring.v1" | "tessera.session.expired.v1" | "tessera.limit.usage.v1" | "tessera.spend.reached.v1" | "tessera.integration.failing.v1" | "tessera.integration.dropping.v1" | "tessera.integration.recovered.v1" | undefined;
   /** Only those about this client. */
   clientId?: string | undefined;
 }

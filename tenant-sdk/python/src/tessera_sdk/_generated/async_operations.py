@@ -940,7 +940,7 @@ class AsyncOperations:
         /,
         *,
         after: str | None = None,
-        type: Literal["tessera.client.connected.v1", "tessera.client.disconnected.v1", "tessera.session.begun.v1", "tessera.session.ended.v1", "tessera.limit.usage.v1", "tessera.spend.reached.v1", "tessera.integration.failing.v1", "tessera.integration.dropping.v1", "tessera.integration.recovered.v1"] | None = None,
+        type: Literal["tessera.client.connected.v1", "tessera.client.disconnected.v1", "tessera.session.begun.v1", "tessera.session.ended.v1", "tessera.session.expiring.v1", "tessera.session.expired.v1", "tessera.limit.usage.v1", "tessera.spend.reached.v1", "tessera.integration.failing.v1", "tessera.integration.dropping.v1", "tessera.integration.recovered.v1"] | None = None,
         client_id: str | None = None,
         last_event_id: str | None = None,
     ) -> AsyncEventStream[models.Event]:
@@ -961,9 +961,9 @@ class AsyncOperations:
             organization: Its id or slug.
             after: Begins after the event with this `cursor`. Without it, the stream begins now.
             type: Only those of this type. One of `tessera.client.connected.v1`, `tessera.client.disconnected.v1`,
-                `tessera.session.begun.v1`, `tessera.session.ended.v1`, `tessera.limit.usage.v1`,
-                `tessera.spend.reached.v1`, `tessera.integration.failing.v1`, `tessera.integration.dropping.v1`,
-                `tessera.integration.recovered.v1`.
+                `tessera.session.begun.v1`, `tessera.session.ended.v1`, `tessera.session.expiring.v1`,
+                `tessera.session.expired.v1`, `tessera.limit.usage.v1`, `tessera.spend.reached.v1`,
+                `tessera.integration.failing.v1`, `tessera.integration.dropping.v1`, `tessera.integration.recovered.v1`.
             client_id: Only those about this client.
             last_event_id: The stream begins after this position.
         """
@@ -5482,7 +5482,7 @@ class AsyncOperations:
         limit: int | None = None,
         cursor: str | None = None,
         after: str | None = None,
-        type: Literal["tessera.client.connected.v1", "tessera.client.disconnected.v1", "tessera.session.begun.v1", "tessera.session.ended.v1", "tessera.limit.usage.v1", "tessera.spend.reached.v1", "tessera.integration.failing.v1", "tessera.integration.dropping.v1", "tessera.integration.recovered.v1"] | None = None,
+        type: Literal["tessera.client.connected.v1", "tessera.client.disconnected.v1", "tessera.session.begun.v1", "tessera.session.ended.v1", "tessera.session.expiring.v1", "tessera.session.expired.v1", "tessera.limit.usage.v1", "tessera.spend.reached.v1", "tessera.integration.failing.v1", "tessera.integration.dropping.v1", "tessera.integration.recovered.v1"] | None = None,
         client_id: str | None = None,
         order: Literal["oldest", "newest"] | None = None,
     ) -> AsyncPager[models.Event, models.Page[models.Event]]:
@@ -5501,9 +5501,9 @@ class AsyncOperations:
             cursor: The `next_cursor` of the page before.
             after: Only those that came after the event with this `cursor`.
             type: Only those of this type. One of `tessera.client.connected.v1`, `tessera.client.disconnected.v1`,
-                `tessera.session.begun.v1`, `tessera.session.ended.v1`, `tessera.limit.usage.v1`,
-                `tessera.spend.reached.v1`, `tessera.integration.failing.v1`, `tessera.integration.dropping.v1`,
-                `tessera.integration.recovered.v1`.
+                `tessera.session.begun.v1`, `tessera.session.ended.v1`, `tessera.session.expiring.v1`,
+                `tessera.session.expired.v1`, `tessera.limit.usage.v1`, `tessera.spend.reached.v1`,
+                `tessera.integration.failing.v1`, `tessera.integration.dropping.v1`, `tessera.integration.recovered.v1`.
             client_id: Only those about this client.
             order: Which come first; the oldest unless given. One of `oldest`, `newest`.
         """
@@ -5528,7 +5528,7 @@ class AsyncOperations:
         /,
         *,
         after: str | None = None,
-        type: Literal["tessera.client.connected.v1", "tessera.client.disconnected.v1", "tessera.session.begun.v1", "tessera.session.ended.v1", "tessera.limit.usage.v1", "tessera.spend.reached.v1", "tessera.integration.failing.v1", "tessera.integration.dropping.v1", "tessera.integration.recovered.v1"] | None = None,
+        type: Literal["tessera.client.connected.v1", "tessera.client.disconnected.v1", "tessera.session.begun.v1", "tessera.session.ended.v1", "tessera.session.expiring.v1", "tessera.session.expired.v1", "tessera.limit.usage.v1", "tessera.spend.reached.v1", "tessera.integration.failing.v1", "tessera.integration.dropping.v1", "tessera.integration.recovered.v1"] | None = None,
         client_id: str | None = None,
         last_event_id: str | None = None,
     ) -> AsyncEventStream[models.Event]:
@@ -5548,9 +5548,9 @@ class AsyncOperations:
             tenant: Its id or slug.
             after: Begins after the event with this `cursor`. Without it, the stream begins now.
             type: Only those of this type. One of `tessera.client.connected.v1`, `tessera.client.disconnected.v1`,
-                `tessera.session.begun.v1`, `tessera.session.ended.v1`, `tessera.limit.usage.v1`,
-                `tessera.spend.reached.v1`, `tessera.integration.failing.v1`, `tessera.integration.dropping.v1`,
-                `tessera.integration.recovered.v1`.
+                `tessera.session.begun.v1`, `tessera.session.ended.v1`, `tessera.session.expiring.v1`,
+                `tessera.session.expired.v1`, `tessera.limit.usage.v1`, `tessera.spend.reached.v1`,
+                `tessera.integration.failing.v1`, `tessera.integration.dropping.v1`, `tessera.integration.recovered.v1`.
             client_id: Only those about this client.
             last_event_id: The stream begins after this position.
         """
@@ -6429,11 +6429,11 @@ class AsyncOperations:
         idempotency_key: str | None = None,
         **body: Unpack[models.PolicyPut],
     ) -> Response[models.PolicyPreview]:
-        """Tells what other statements of a shared policy would do to the devices that are connected now.
+        """Tells what other statements of a shared policy would do to connected devices and to queued messages.
 
         Nothing is changed. Each connection that uses the policy judges its subscriptions and the topic to which
-        it published last. Wills and offline sessions are not judged. A tenant has one preview at a time; another
-        one gets 429.
+        it published last. The queues of all sessions are judged, but no wills. A tenant has one preview at a
+        time; another one gets 429.
 
         `POST /v1/tenants/{tenant}/policies/{policy}/preview`
 

@@ -44,10 +44,11 @@ impl Api<'_> {
         Call::new(self.client, Method::POST, path, Response::json).body(body)
     }
 
-    /// Tells what other statements of a shared policy would do to the devices that are connected now.
+    /// Tells what other statements of a shared policy would do to connected devices and to queued messages.
     ///
     /// Nothing is changed. Each connection that uses the policy judges its subscriptions and the topic to which it
-    /// published last. Wills and offline sessions are not judged. A tenant has one preview at a time; another one gets 429.
+    /// published last. The queues of all sessions are judged, but no wills. A tenant has one preview at a time; another one
+    /// gets 429.
     ///
     /// `POST /v1/tenants/{tenant}/policies/{policy}/preview`
     ///

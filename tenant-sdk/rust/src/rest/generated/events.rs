@@ -201,8 +201,9 @@ impl EventStream<types::Event, StreamOrganizationEvents> {
     }
 
     /// Only those of this type. One of `tessera.client.connected.v1`, `tessera.client.disconnected.v1`,
-    /// `tessera.session.begun.v1`, `tessera.session.ended.v1`, `tessera.limit.usage.v1`, `tessera.spend.reached.v1`,
-    /// `tessera.integration.failing.v1`, `tessera.integration.dropping.v1`, `tessera.integration.recovered.v1`.
+    /// `tessera.session.begun.v1`, `tessera.session.ended.v1`, `tessera.session.expiring.v1`, `tessera.session.expired.v1`,
+    /// `tessera.limit.usage.v1`, `tessera.spend.reached.v1`, `tessera.integration.failing.v1`,
+    /// `tessera.integration.dropping.v1`, `tessera.integration.recovered.v1`.
     pub fn r#type(self, r#type: &str) -> Self {
         self.with("type", r#type)
     }
@@ -244,8 +245,9 @@ impl Listing<types::Event, ListEvents> {
     }
 
     /// Only those of this type. One of `tessera.client.connected.v1`, `tessera.client.disconnected.v1`,
-    /// `tessera.session.begun.v1`, `tessera.session.ended.v1`, `tessera.limit.usage.v1`, `tessera.spend.reached.v1`,
-    /// `tessera.integration.failing.v1`, `tessera.integration.dropping.v1`, `tessera.integration.recovered.v1`.
+    /// `tessera.session.begun.v1`, `tessera.session.ended.v1`, `tessera.session.expiring.v1`, `tessera.session.expired.v1`,
+    /// `tessera.limit.usage.v1`, `tessera.spend.reached.v1`, `tessera.integration.failing.v1`,
+    /// `tessera.integration.dropping.v1`, `tessera.integration.recovered.v1`.
     pub fn r#type(self, r#type: &str) -> Self {
         self.with("type", r#type)
     }
@@ -274,8 +276,9 @@ impl EventStream<types::Event, StreamEvents> {
     }
 
     /// Only those of this type. One of `tessera.client.connected.v1`, `tessera.client.disconnected.v1`,
-    /// `tessera.session.begun.v1`, `tessera.session.ended.v1`, `tessera.limit.usage.v1`, `tessera.spend.reached.v1`,
-    /// `tessera.integration.failing.v1`, `tessera.integration.dropping.v1`, `tessera.integration.recovered.v1`.
+    /// `tessera.session.begun.v1`, `tessera.session.ended.v1`, `tessera.session.expiring.v1`, `tessera.session.expired.v1`,
+    /// `tessera.limit.usage.v1`, `tessera.spend.reached.v1`, `tessera.integration.failing.v1`,
+    /// `tessera.integration.dropping.v1`, `tessera.integration.recovered.v1`.
     pub fn r#type(self, r#type: &str) -> Self {
         self.with("type", r#type)
     }
