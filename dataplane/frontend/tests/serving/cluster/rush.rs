@@ -31,7 +31,7 @@ async fn watcher(cluster: &Cluster) -> Device {
 }
 
 fn limit_connects(cluster: &Cluster) {
-    let limits = free_but(LimitCode::ConnectsPerSecond, 2);
+    let limits = free_but(LimitCode::ConnectsPerSecond, 1);
     cluster.change(&set_tenant_with(ACME, limits, TenantSettings::default()));
 }
 
