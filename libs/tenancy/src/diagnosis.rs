@@ -482,7 +482,8 @@ mod tests {
         );
         let preview = concat!(
             r#"{"kind":"preview","examined":5,"disconnected":1,"refused":2,"filtered":0,"not_examined":3,"examples":["#,
-            r#"{"client_id":"c","username":"u","effect":"disconnected","action":"connect","topic":null}]}"#,
+            r#"{"client_id":"c","username":"u","effect":"disconnected","action":"connect","topic":null}],"#,
+            r#""queues":{"is_complete":true,"denied":4}}"#,
         );
         let trace = concat!(
             r#"{"kind":"trace","began_ms":1,"total":2,"records":[{"at_ms":3,"kind":"sent","client_id":"c","#,
