@@ -19,7 +19,7 @@ pub(crate) use self::rules::Amount;
 use self::rules::{QueueKind, QueueRoom, RetainedRoom};
 use crate::publish::targets::{Group, InboxTarget, Targets};
 use crate::state::FrontendState;
-use crate::store_bounds::{cost_of, lets_publishers_wait, queue_bounds, retain_bounds};
+use crate::store_bounds::{lets_publishers_wait, queue_bounds, retain_bounds};
 use crate::tenant::Tenant;
 
 /// Queues that are read at once, which matters on a node without a replica.
@@ -117,7 +117,7 @@ pub(crate) async fn limit_reached(
     let reads = queues_of(targets).map(|queue| queue.read(state, tenant));
     let mut reads = stream::iter(reads).buffered(READS_AT_ONCE).boxed();
     while let Some(queue) = reads.next().await {
-        if let Some(limit) = room.limit_reached(queue?, on_the_way, cost_of(message)) {
+        if let Some(limit) = room.limit_reached(queue?, on_the_way) {
             if on_the_way.messages == 0 {
                 make_room(state, tenant, room);
             }

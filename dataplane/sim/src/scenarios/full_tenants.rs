@@ -4,7 +4,7 @@ use std::num::NonZeroU16;
 
 use tessera_mqtt::ProtocolVersion::{V5, V311};
 use tessera_mqtt::Qos::{AtLeastOnce, AtMostOnce, ExactlyOnce};
-use tessera_mqtt::{ReasonCode, Will};
+use tessera_mqtt::{Disconnect, ReasonCode, Will};
 use tokio::time::{Instant, timeout};
 
 use super::*;
@@ -140,6 +140,65 @@ fn a_waiting_device_is_served_for_an_hour_and_a_dead_one_gets_its_will() {
         sleep(Duration::from_secs(1_000)).await;
         let mut archive = tenant.stored(0, "archive").await?;
         assert_eq!(payloads(&mut archive, MOMENT).await?[20..], ["offline"]);
+        Ok(())
+    });
+}
+
+#[test]
+fn a_consumer_that_publishes_first_can_subscribe_and_make_room() {
+    on_nodes(1, async |nodes| {
+        let tenant = nodes.new_tenant(V311)?;
+        let _sensor = filled(tenant, "$share/g/up").await?;
+        let mut worker = tenant.stored(0, "worker").await?;
+        worker
+            .send([publish(message("up", "online", AtLeastOnce))])
+            .await?;
+        worker.subscribe("$share/g/up", AtLeastOnce).await?;
+        assert_eq!(until_quiet(&mut worker).await?.len(), 21);
+        Ok(())
+    });
+}
+
+#[test]
+fn a_result_above_the_reserve_reaches_an_empty_queue() {
+    on_nodes(1, async |nodes| {
+        let tenant = nodes.new_tenant(V5)?;
+        let mut worker = filled(tenant, "up").await?;
+        tenant.store_subscription(0, "backend", "result").await?;
+        worker.publish(device::message("result", 30 * BYTES)?).await
+    });
+}
+
+#[test]
+fn what_follows_a_waiting_message_is_handled_when_its_client_leaves() {
+    on_nodes(1, async |nodes| {
+        for stays in [Duration::ZERO, MOMENT, 2 * SLOW] {
+            let tenant = nodes.new_tenant(V311)?;
+            let _sensor = filled(tenant, "up").await?;
+            let mut dashboard = tenant.subscriber(0, "dashboard", "#").await?;
+            let will = Will {
+                message: message("status", "will", AtMostOnce),
+                delay_seconds: 0,
+            };
+            let (mut script, _) = tenant
+                .connect_with(0, "script", |connect| connect.will = Some(will))
+                .await?;
+            script
+                .send([
+                    Packet::Publish(numbered("up", 1, AtLeastOnce)),
+                    Packet::Publish(numbered("other", 2, AtLeastOnce)),
+                    Packet::Publish(numbered("other", 3, AtMostOnce)),
+                    Packet::Disconnect(Disconnect::new(ReasonCode::Success)),
+                ])
+                .await?;
+            sleep(stays).await;
+            drop(script);
+            assert_eq!(
+                payloads(&mut dashboard, 2 * SLOW).await?,
+                ["3"],
+                "{stays:?}"
+            );
+        }
         Ok(())
     });
 }

@@ -30,7 +30,7 @@ use crate::metrics::DropReason;
 use crate::outbox::{EndReason, HeldMessage, Position};
 use crate::publish::room::reserve_if_full;
 use crate::state::FrontendState;
-use crate::store_bounds::{lets_publishers_wait, limit_of, queue_bounds};
+use crate::store_bounds::{cost_of, lets_publishers_wait, limit_of, queue_bounds};
 use crate::tenant::publisher_rights::RightsUnreadable;
 use crate::tenant::retained_in_flight::Mark;
 
@@ -358,7 +358,10 @@ impl Session {
         if lets_publishers_wait(&self.tenant.limits)
             && let Some(reserve) = reserve_if_full(state, &self.tenant)
         {
-            request.bounds.bytes_max = request.bounds.bytes_max.min(reserve);
+            request.bounds.bytes_max = request
+                .bounds
+                .bytes_max
+                .min(reserve + cost_of(&request.message));
         }
         let submitted = state.inbox.submit_insert(self.tenant.id, &request);
         self.completions.push(async move {

@@ -1,12 +1,13 @@
 //! A PUBLISH that waits for [room](crate::publish::room) in its tenant's storage. No receiver has it yet, so a client that reconnects
 //! and repeats it causes no copies. The client is [served meanwhile](crate::connection::serve::read_ahead).
 
+use std::collections::VecDeque;
 use std::sync::Arc;
 use std::time::Duration;
 
 use tessera_events::{Event, Sampled};
 use tessera_mqtt::Message;
-use tessera_session::InboundPublish;
+use tessera_session::{self as session, InboundPublish};
 use tessera_tenancy::LimitCode;
 use tokio::time::{Instant, sleep};
 
@@ -93,8 +94,10 @@ impl Serving {
                 Check::Reached(limit) if self.is_refused(limit, since.elapsed()) => {
                     return self.refuse_for_room(publish, limit).map(|()| None);
                 }
-                // The client sends the message again when it is back.
-                Check::Reached(_) if self.is_client_gone() => return Err(End::Lost),
+                Check::Reached(_) if self.is_client_gone() => {
+                    self.leave_unanswered(publish);
+                    return Ok(None);
+                }
                 Check::Reached(limit) => {
                     waiting.get_or_insert_with(|| tenant.room.add_waiting_publisher());
                     known_at = Instant::now();
@@ -135,8 +138,12 @@ impl Serving {
         // A client that dies meanwhile must get its will.
         let is_heard = self.may_read_ahead() && self.holds_lease();
         self.session.run_keep_alive(&self.state, is_heard);
+        if let Some(behind) = self.session.rate_limit.behind_mut() {
+            behind.subscribes = Some(VecDeque::new());
+        }
         self.serve_until(sleep(time)).await?;
         self.pause_keep_alive();
+        Box::pin(self.handle_overtaking_subscribes()).await?;
         self.complete_ready()?;
         if self.session.outbox.has_mail() {
             Box::pin(self.handle_mailbox_requests()).await?;
@@ -144,6 +151,29 @@ impl Serving {
         self.exchange_in_turns().await?;
         self.now = self.state.clock.now();
         Ok(())
+    }
+
+    async fn handle_overtaking_subscribes(&mut self) -> Result<(), End> {
+        while let Some(behind) = self.session.rate_limit.behind_mut() {
+            let Some(packet) = behind.subscribes.as_mut().and_then(VecDeque::pop_front) else {
+                behind.subscribes = None;
+                break;
+            };
+            let event = self.handle_packet(packet, &self.session.outbox.traces())?;
+            if let session::Event::Subscribe(request) = event {
+                self.subscribe(request).await?;
+            }
+        }
+        Ok(())
+    }
+
+    /// The client has gone, and sends this message and the later ones of QoS 1 and 2 again when it is back. Its other packets
+    /// are still handled.
+    fn leave_unanswered(&mut self, publish: &InboundPublish) {
+        self.session.awaits_room = true;
+        if let Some(ticket) = publish.ticket {
+            self.ignore_publish(ticket, publish.message.body_bytes());
+        }
     }
 
     /// The time of an HTTP request is bounded, so it never waits.

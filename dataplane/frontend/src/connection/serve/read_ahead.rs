@@ -241,11 +241,15 @@ impl Serving {
         let (traces, is_gone) = (self.session.outbox.traces(), self.is_client_gone());
         while !self.turn.is_over() {
             let behind = self.session.behind_mut()?;
-            let Some(packet) = behind.packets.as_mut().and_then(WaitingPackets::sort) else {
+            let Some(packet) = behind.sort() else {
                 return Ok(true);
             };
             if matches!(packet, Packet::Disconnect(_)) {
                 behind.disconnect = Some(packet);
+                continue;
+            }
+            if let (Packet::Subscribe(_), Some(subscribes)) = (&packet, &mut behind.subscribes) {
+                subscribes.push_back(packet);
                 continue;
             }
             let is_ping = matches!(packet, Packet::PingReq);

@@ -2,6 +2,7 @@
 //!
 //! Pings and the acknowledgements of deliveries are taken out, because they depend on no earlier packet. All others keep their
 //! order. So does PUBREL: a repeated PUBLISH in front of it would otherwise count as a new message.
+//! A wait for room may never end, so SUBSCRIBE overtakes that too: the client may be the consumer that makes room.
 
 use std::collections::VecDeque;
 use std::sync::Arc;
@@ -25,6 +26,8 @@ pub(crate) const READ_BYTES: usize = 16 * 1024;
 const CHUNK_BYTES: usize = buffers::READ_BYTES_MIN;
 /// An acknowledgement with longer texts keeps its place.
 const OVERTAKING_BYTES_MAX: usize = 1_024;
+/// Overtaking SUBSCRIBE packets that are not handled yet.
+const SUBSCRIBES_MAX: usize = 32;
 /// The longest fixed header.
 const HEADER_BYTES_MAX: usize = 5;
 
@@ -44,6 +47,8 @@ pub(crate) struct Behind {
     pub(crate) disconnect: Option<Packet>,
     /// The message of QoS 0 whose wait a takeover has ended. All waiting packets follow it.
     pub(crate) interrupted: Option<Message>,
+    /// The SUBSCRIBE packets that have overtaken a PUBLISH which waits for room. `None`: they keep their places.
+    pub(crate) subscribes: Option<VecDeque<Packet>>,
 }
 
 /// A queue of bytes that begins with a packet.
@@ -56,6 +61,9 @@ pub(crate) struct WaitingPackets {
     /// A copy, so that an invalid packet fails the connection's own decoder only in its turn.
     decoder: Decoder,
     may_pings_overtake: bool,
+    may_subscribe_overtake: bool,
+    /// A SUBSCRIBE or UNSUBSCRIBE has kept its place, so the later ones must too.
+    has_subscription_change: bool,
     /// Sorted PUBLISH packets of QoS 1 with DUP that nobody has asked for yet.
     repeats: u64,
     /// The bytes in the chunks of all connections of the tenant.
@@ -89,7 +97,18 @@ impl Behind {
             has_stream_ended: false,
             disconnect: None,
             interrupted: None,
+            subscribes: None,
         }
+    }
+
+    /// See [`WaitingPackets::sort`].
+    pub(crate) fn sort(&mut self) -> Option<Packet> {
+        let packets = self.packets.as_mut()?;
+        let subscribes = self.subscribes.as_ref();
+        packets.may_subscribe_overtake = subscribes.is_some_and(|all| all.len() < SUBSCRIBES_MAX);
+        let packet = packets.sort();
+        packets.may_subscribe_overtake = false;
+        packet
     }
 
     pub(crate) const fn reads_ahead(&self) -> bool {
@@ -130,6 +149,8 @@ impl WaitingPackets {
             position: Position::BetweenPackets,
             decoder,
             may_pings_overtake,
+            may_subscribe_overtake: false,
+            has_subscription_change: false,
             repeats: 0,
             tenant_bytes,
         }
@@ -212,6 +233,9 @@ impl WaitingPackets {
                 || is(PacketType::PubRec)
                 || is(PacketType::PubComp)
                 || is(PacketType::Disconnect)
+                || (is(PacketType::Subscribe)
+                    && self.may_subscribe_overtake
+                    && !self.has_subscription_change)
                 || (is(PacketType::PingReq) && self.may_pings_overtake))
     }
 
@@ -228,6 +252,8 @@ impl WaitingPackets {
     fn begin_packet(&mut self, len: usize) {
         let is_qos0 = is_qos0_publish(self.unsorted[0]);
         self.repeats += u64::from(is_qos1_repeat(self.unsorted[0]));
+        let changes = [PacketType::Subscribe as u8, PacketType::Unsubscribe as u8];
+        self.has_subscription_change |= changes.contains(&(self.unsorted[0] >> 4));
         self.keep(1);
         if let Some(chunk) = self.chunks.back_mut() {
             chunk.qos0_messages += u64::from(is_qos0);

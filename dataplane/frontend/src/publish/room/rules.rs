@@ -68,13 +68,12 @@ impl QueueRoom {
             .min(free_messages.saturating_mul(MESSAGE_BYTES_MIN))
     }
 
-    /// The limit that keeps a message of so many bytes out of this queue. Below a limit, a message of any size has room, so
-    /// none waits for ever.
+    /// The limit that keeps messages out of this queue. Within a limit or a reserve, a message of any size has room, so none
+    /// waits for ever.
     pub(super) fn limit_reached(
         &self,
         (kind, queue): (QueueKind, QueueUse),
         on_the_way: Amount,
-        bytes: u64,
     ) -> Option<LimitCode> {
         let is_full = self.figures.queue_bytes + on_the_way.bytes >= self.session_bytes;
         let queued_bytes = queue.bytes + on_the_way.bytes;
@@ -83,8 +82,7 @@ impl QueueRoom {
         } else if queued_bytes >= self.queue_bytes {
             Some(LimitCode::QueueBytes)
         } else {
-            (is_full && queued_bytes + bytes > self.reserve(kind))
-                .then_some(LimitCode::SessionBytes)
+            (is_full && queued_bytes > self.reserve(kind)).then_some(LimitCode::SessionBytes)
         }
     }
 
@@ -189,16 +187,16 @@ mod tests {
     #[test]
     fn only_a_queue_above_its_reserve_is_closed_and_only_at_the_limit() {
         let full = Some(LimitCode::SessionBytes);
-        // (the tenant holds, the queue holds, the message has, the limit)
-        for (tenant, queue, message, reached) in [
-            (63_999, 63_999, 1_000_000, None),
-            (64_000, 60_000, 1, full),
-            (64_000, 3_900, 100, None),
-            (64_000, 3_900, 101, full),
-            (64_000_000, 0, 4_000, None),
+        // (the tenant holds, the queue holds, the limit)
+        for (tenant, queue, reached) in [
+            (63_999, 63_999, None),
+            (64_000, 60_000, full),
+            (64_000, 4_000, None),
+            (64_000, 4_001, full),
+            (64_000_000, 0, None),
         ] {
             assert_eq!(
-                holding(tenant).limit_reached(session(queue), NOTHING, message),
+                holding(tenant).limit_reached(session(queue), NOTHING),
                 reached
             );
         }
@@ -207,7 +205,7 @@ mod tests {
             bytes: 1,
         };
         assert_eq!(
-            holding(63_999).limit_reached(session(63_999), on_the_way, 1),
+            holding(63_999).limit_reached(session(63_999), on_the_way),
             full
         );
         assert_eq!(holding(0).reserve(QueueKind::Shared), 1_000);
