@@ -4,13 +4,14 @@ use tessera_events::Event;
 use tessera_frontend::UsageMeter;
 use tessera_mqtt::Qos;
 use tessera_tenancy::findings::{Finding, NamedQueue, Storage, WhenFull};
-use tessera_tenancy::{LimitCode, LimitValues, QueueOverflow, TenantSettings};
+use tessera_tenancy::{EventLog, LimitCode, LimitValues, QueueOverflow, TenantSettings};
 use tessera_test_support::push::impatient_settings;
 use tokio::time::timeout;
 
 use crate::client::Hello;
 use crate::clock::{TIMEOUT, unix_ms, until_next_check};
-use crate::harness::{ACME, Harness, set_tenant, set_tenant_with, tenant_id};
+use crate::harness::{ACME, Harness, set_tenant_with, tenant_id};
+use crate::presence::log_off;
 
 const DAY_SECONDS: u32 = 24 * 60 * 60;
 
@@ -59,6 +60,7 @@ async fn the_warning_names_the_largest_queue_among_many_and_ends_when_that_is_go
         let harness = Harness::start().await;
         let settings = TenantSettings {
             queue_overflow: QueueOverflow::DropNewest,
+            event_log: EventLog::Off,
             ..impatient_settings()
         };
         let limits = LimitValues::UNSET.with(LimitCode::SessionBytes, Some(20_000));
@@ -105,7 +107,7 @@ async fn the_warning_names_the_largest_queue_among_many_and_ends_when_that_is_go
 async fn small_retained_messages_warn_by_what_they_count_and_not_by_their_bytes() {
     let harness = Harness::start().await;
     let limits = LimitValues::UNSET.with(LimitCode::RetainedBytes, Some(1_280));
-    harness.change(set_tenant(ACME, limits));
+    harness.change(log_off(ACME, limits));
     let mut writer = harness.connected(&Hello::new(ACME, "writer")).await;
     for topic in 0..8 {
         writer.retain(&format!("{topic}"), "x").await;
@@ -130,7 +132,7 @@ async fn a_session_with_messages_is_named_in_its_last_day_unless_its_client_want
     let harness = Harness::start().await;
     let bound = Some(u64::from(7 * DAY_SECONDS));
     let limits = LimitValues::UNSET.with(LimitCode::SessionExpiryMaxSeconds, bound);
-    harness.change(set_tenant(ACME, limits));
+    harness.change(log_off(ACME, limits));
     for (client, filter, expiry) in [
         ("short", "t", 3_600),
         ("empty", "other", DAY_SECONDS),
@@ -165,7 +167,7 @@ async fn a_session_with_messages_is_named_in_its_last_day_unless_its_client_want
 async fn a_session_that_the_plan_ends_with_messages_is_named_afterwards() {
     let harness = Harness::start().await;
     let limits = LimitValues::UNSET.with(LimitCode::SessionExpiryMaxSeconds, Some(3));
-    harness.change(set_tenant(ACME, limits));
+    harness.change(log_off(ACME, limits));
     leave(&harness, "chosen", "t", 2).await;
     leave(&harness, "weekend", "t", u32::MAX).await;
     publish(&harness, "t", 4).await;

@@ -129,7 +129,13 @@ async fn a_stored_queue_warns_and_then_counts_its_drops_against_the_limit_that_i
                 count: 3
             }
         );
-        let warning = harness.told.next("tessera.limit.usage.v1").await;
+        // The warning of a rate may come first, because it waits for no search of the largest queue.
+        let warning = loop {
+            let next = harness.told.next("tessera.limit.usage.v1").await;
+            if !matches!(next, Event::LimitUsage { limit, .. } if limit.ends_with("_per_second")) {
+                break next;
+            }
+        };
         let Event::LimitUsage {
             limit: warned_of,
             queue: named,
