@@ -94,7 +94,7 @@ impl Serving {
                 Check::Reached(limit) if self.is_refused(limit, since.elapsed()) => {
                     return self.refuse_for_room(publish, limit).map(|()| None);
                 }
-                Check::Reached(_) if self.is_client_gone() => {
+                Check::Reached(_) if self.has_client_left() => {
                     self.leave_unanswered(publish);
                     return Ok(None);
                 }
@@ -165,6 +165,12 @@ impl Serving {
             }
         }
         Ok(())
+    }
+
+    /// Nothing is read behind a DISCONNECT, not even the end of the stream.
+    fn has_client_left(&self) -> bool {
+        let behind = self.session.rate_limit.behind();
+        self.is_client_gone() || behind.is_some_and(|behind| behind.disconnect.is_some())
     }
 
     /// The client has gone, and sends this message and the later ones of QoS 1 and 2 again when it is back. Its other packets
