@@ -17,6 +17,7 @@ async fn a_webhook_hears_that_an_integration_fails_drops_and_recovers() {
     let sandbox = Sandbox::new();
     let mut dev = sandbox.start().await;
     run(&sandbox, "quota set demo queue_messages=2").await;
+    run(&sandbox, "tenant set demo queue_overflow=drop_oldest").await;
     let webhook = Receiver::add(&sandbox, "alerts").await;
     let set = |url: &str| format!("integration set http demo backend --filter a --url {url}");
     run(&sandbox, &set(&endpoint_that_hangs_up().await)).await;

@@ -146,8 +146,9 @@ def poison(world: World) -> None:
 
 
 def overflow(world: World) -> None:
-    """While the targets are down, the backlogs overflow. Delivered and dropped messages add up."""
+    """While the targets are down, the backlogs of a tenant with `drop_oldest` overflow. Delivered and dropped messages add up."""
     tenant = Tenant(world.dev, "overflow", queue_messages=700)
+    world.dev.api("PATCH", f"{tenant.path}?wait=applied", {"settings": {"queue_overflow": "drop_oldest"}})
     integrations = [tenant.integrate(server) for server in world.servers]
     world.kill_servers()
     device = tenant.device()
