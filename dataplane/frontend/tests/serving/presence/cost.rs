@@ -27,6 +27,8 @@ async fn cost(harness: &Harness, work: impl Future<Output = ()>) -> [u64; 2] {
 #[tokio::test(start_paused = true)]
 async fn idle_tenants_cause_no_commit_and_are_not_looked_at() {
     let harness = Harness::start().await;
+    // The start of the node has syncs of its own.
+    sleep(MINUTE).await;
     let many = async {
         for tenant in 10..60 {
             harness.change(set_tenant(tenant, LimitValues::UNSET));
