@@ -2,8 +2,10 @@
 
 use std::collections::BTreeMap;
 
-use serde::{Deserialize, Serialize};
-use tessera_tenancy::{OrganizationId, PlanSlug, TenantId, TenantSettings, TenantSlug};
+use serde::{Deserialize, Serialize, Serializer};
+use tessera_tenancy::{
+    OrganizationId, PlanSlug, QueueOverflow, SETTINGS, TenantId, TenantSettings, TenantSlug,
+};
 use time::OffsetDateTime;
 use utoipa::ToSchema;
 
@@ -52,7 +54,7 @@ pub struct TenantDetails {
     /// Labels that the caller chose, by name.
     pub labels: BTreeMap<String, String>,
     /// How it behaves.
-    #[serde(default)]
+    #[serde(default, serialize_with = "without_wait")]
     #[schema(value_type = crate::named::TenantSettings)]
     pub settings: TenantSettings,
     /// The name of its template, if it has one.
@@ -330,4 +332,12 @@ impl NewTenant {
         };
         (self.slug, definition)
     }
+}
+
+/// Leaves `queue_overflow` out while it has its default, which a missing setting stands for. The Rust SDK of 0.5.0 could not
+/// read a tenant with that value.
+fn without_wait<S: Serializer>(settings: &TenantSettings, out: S) -> Result<S::Ok, S::Error> {
+    let wait = ("queue_overflow", QueueOverflow::Wait.as_str());
+    let all = SETTINGS.iter().map(|row| row.name).zip(settings.words());
+    out.collect_map(all.filter(|setting| *setting != wait))
 }

@@ -542,7 +542,8 @@ mod tests {
         assert_eq!(serde_json::to_string(&kind).unwrap(), golden);
         let golden = r#"{"kind":"backlogs","backlogs":[{"messages":1,"bytes":2,"oldest_ms":3,"dropped":4,"dead_letters":5}]}"#;
         let response: NodeResponse = serde_json::from_str(golden).unwrap();
-        assert_eq!(serde_json::to_string(&response).unwrap(), golden);
+        let counted = golden.replace("5}", r#"5,"acknowledged":0,"set_aside":0}"#);
+        assert_eq!(serde_json::to_string(&response).unwrap(), counted);
     }
 
     #[test]

@@ -6,7 +6,7 @@ use std::time::Duration;
 use serde::Deserialize;
 use tessera_sdk::rest::{self, RetryPolicy, Wait};
 use tessera_sdk::types::{
-    NewApiKey, NewCredential, NewOverride, OverridesPut, Role, TenantChange, TenantDefinition,
+    NewApiKey, NewCredential, NewOverride, OverridesPut, Role, TenantDefinition,
 };
 use tessera_tenancy::LimitCode;
 
@@ -37,8 +37,6 @@ struct ReadyFile {
 pub(crate) struct Tenant {
     pub(crate) user: User,
     slug: String,
-    /// With the platform's key.
-    platform: rest::Client,
 }
 
 /// Somebody who uses a broker.
@@ -102,8 +100,7 @@ impl Installation {
 
     pub(crate) async fn create_tenant(&self, name: &str, plan: &str) -> anyhow::Result<Tenant> {
         let slug = format!("{name}-{}", std::process::id());
-        let platform = self.platform.clone();
-        platform
+        self.platform
             .api()
             .ensure_tenant(&slug, &TenantDefinition::new(plan))
             .await?;
@@ -116,11 +113,7 @@ impl Installation {
                 .map(|url| HttpTarget::new(url, &devices)),
             devices,
         };
-        Ok(Tenant {
-            user,
-            slug,
-            platform,
-        })
+        Ok(Tenant { user, slug })
     }
 
     pub(super) async fn allow_largest_packets(&self, tenant: &Tenant) -> anyhow::Result<()> {

@@ -69,7 +69,7 @@ async fn what_a_newer_version_set_is_kept_and_told_and_does_no_harm() {
     )
     .await;
     let tenant = rig.get(TENANT).expect(200).await;
-    assert_eq!(tenant.field("/settings/queue_overflow"), "wait");
+    assert_eq!(tenant.json()["settings"].get("queue_overflow"), None);
 
     let sticky = json!({"settings": {"shared_subscription_strategy": "sticky"}});
     rig.patch(TENANT, &sticky).expect(200).await;
@@ -161,6 +161,10 @@ async fn a_database_of_before_comes_over_with_all_its_quotas_and_settings() {
         let mut expected = json!(tessera_tenancy::TenantSettings::default());
         expected["shared_subscription_strategy"] = strategy.into();
         expected["queue_overflow"] = overflow.into();
+        expected
+            .as_object_mut()
+            .unwrap()
+            .retain(|name, _| name != "queue_overflow" || overflow != "wait");
         assert_eq!(read["settings"], expected, "{tenant}");
     }
     let own = rig.get("/v1/plans/own").expect(200).await.json();

@@ -227,7 +227,7 @@ fn follow_defaults(tenant: &mut Value) {
     settings["integration_qos0"] = "queue".into();
     settings["event_log"] = "on".into();
     if settings["queue_overflow"] == "drop_oldest" {
-        settings["queue_overflow"] = "wait".into();
+        settings.as_object_mut().unwrap().remove("queue_overflow");
     }
     if *settings != before {
         let tenant = tenant.as_object_mut().unwrap();

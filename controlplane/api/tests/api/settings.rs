@@ -27,8 +27,9 @@ fn record(body: ChangeBody) -> TenantRecord {
 async fn an_owner_sets_how_its_tenant_behaves_and_nodes_are_told() {
     let rig = Rig::start().await;
     let tenant = rig.tenant("acme").await;
+    // Without `queue_overflow`, whose default the Rust SDK of 0.5.0 could not read.
     let defaults = json!({
-        "shared_subscription_strategy": "round_robin", "queue_overflow": "wait",
+        "shared_subscription_strategy": "round_robin",
         "protocol_versions": "all", "maximum_qos": "2", "retain_available": "yes",
         "wildcard_subscriptions_available": "yes", "shared_subscriptions_available": "yes",
         "subscription_ids_available": "yes", "over_rate": "wait",
@@ -148,7 +149,7 @@ async fn settings_are_refused_to_those_who_may_not_and_by_their_place() {
     }
     for tenant in ["acme", "beta"] {
         let read = rig.get(&format!("/v1/tenants/{tenant}")).expect(200).await;
-        assert_eq!(read.field("/settings/queue_overflow"), "wait");
+        assert_eq!(read.json()["settings"].get("queue_overflow"), None);
         assert_eq!(
             read.field("/settings/shared_subscription_strategy"),
             "round_robin",

@@ -61,7 +61,8 @@ fn the_wire_forms_are_golden() {
     let response =
         r#"{"kind":"backlog","messages":1,"bytes":2,"oldest_ms":3,"dropped":4,"dead_letters":5}"#;
     let read: NodeResponse = serde_json::from_str(response).unwrap();
-    assert_eq!(serde_json::to_string(&read).unwrap(), response);
+    let counted = response.replace('}', r#","acknowledged":0,"set_aside":0}"#);
+    assert_eq!(serde_json::to_string(&read).unwrap(), counted);
     let stamp: Stamp = "1f-2-0 17 3 annphone 1".parse().unwrap();
     assert_eq!((stamp.id.as_str(), stamp.time_ms), ("1f-2-0", 17));
     assert_eq!(stamp.username.as_deref(), Some("ann"));

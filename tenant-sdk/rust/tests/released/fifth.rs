@@ -362,7 +362,8 @@ have_only_these_cases! {
     ProtocolVersion { V31, V311, V5 }
     ProtocolVersions { All, Only3, From311, Only5 }
     Qos { AtMostOnce, AtLeastOnce, ExactlyOnce }
-    QueueOverflow { DropOldest, DropNewest, RefusePublisher }
+    // `Wait` is newer, and has an upgrade step in the changelog.
+    QueueOverflow { Wait, DropOldest, DropNewest, RefusePublisher }
     QuotaSource { Plan, Override }
     RequestError { Refused, Closed, Invalid }
     RetainAvailable { Yes, No }

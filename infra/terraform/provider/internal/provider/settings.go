@@ -58,6 +58,10 @@ type tenantSettings struct {
 
 func getSettings(ctx context.Context, client *api.Client, slugOrID string) (owner tenantSettings, etag string, err error) {
 	etag, err = client.Get(ctx, api.Path("tenants", slugOrID), &owner)
+	// The API leaves this setting out while it has its default.
+	if owner.Settings != nil && owner.Settings["queue_overflow"] == nil {
+		owner.Settings["queue_overflow"] = "wait"
+	}
 	return owner, etag, err
 }
 
