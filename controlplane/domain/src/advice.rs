@@ -7,7 +7,7 @@ use tessera_tenancy::findings::{
 };
 use tessera_tenancy::names::escape;
 
-use crate::delivery::words::{counted, quoted, span};
+use crate::words::{counted, quoted, span};
 
 /// A trouble in words.
 #[derive(Debug, Clone, PartialEq, Eq)]

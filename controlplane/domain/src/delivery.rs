@@ -17,7 +17,6 @@ mod sending;
 #[cfg(test)]
 mod tests;
 mod transfer;
-pub(crate) mod words;
 
 use self::evidence::Case;
 

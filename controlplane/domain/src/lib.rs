@@ -99,6 +99,7 @@ pub mod trace;
 pub mod usage;
 pub mod user;
 pub mod webhook_headers;
+mod words;
 pub mod write_budget;
 
 pub use actor::Actor;

@@ -2,7 +2,7 @@
 
 use tessera_tenancy::Variable;
 
-use super::words::quoted;
+use crate::words::quoted;
 
 /// The first difference, as the end of a sentence. `subscription` may begin with the name of a group.
 pub(super) fn difference(subscription: &str, topic: &str) -> String {

@@ -12,12 +12,12 @@ use tessera_tenancy::{
 };
 
 use super::difference::is_near;
-use super::words::{quoted, shell_word, span};
 use crate::clients::check_client_id;
 use crate::labels::Labels;
 use crate::standing::Standing;
 use crate::stored::check_topic;
 use crate::text::Violation;
+use crate::words::{quoted, shell_word, span};
 
 /// Would this client get this message?
 #[derive(Debug, Clone, PartialEq, Eq)]

@@ -6,9 +6,9 @@ use tessera_tenancy::{Action, EventLog, Policy, Presence, VariableValues, WideSu
 
 use super::difference::difference;
 use super::evidence::{Case, RefusedLogin};
-use super::words::{Denial, action_name, denial, quoted, span, values_text};
 use super::{Finding, Weight};
 use crate::standing::Standing;
+use crate::words::{Denial, action_name, denial, quoted, span, values_text};
 
 /// An older refusal is mentioned, but does not count as the reason why a client is away.
 const REFUSAL_COUNTS_FOR_MS: u64 = 60 * 60 * 1_000;

@@ -7,8 +7,8 @@ use tessera_tenancy::Presence;
 use tessera_tenancy::diagnosis::BrokenConnection;
 
 use super::evidence::Case;
-use super::words::{quoted, shell_word, span};
 use super::{Finding, Weight};
+use crate::words::{quoted, shell_word, span};
 
 /// Connections that must have ended in the same way.
 const LOOP_MIN: usize = 3;

@@ -6,9 +6,9 @@ use tessera_tenancy::{Action, EventLog, LimitCode, MaximumQos, RetainAvailable, 
 
 use super::difference::difference;
 use super::evidence::{Case, Publisher};
-use super::words::{Denial, action_name, counted, denial, quoted, values_text};
 use super::{Finding, Weight};
 use crate::advice::Advice;
+use crate::words::{Denial, action_name, counted, denial, quoted, values_text};
 
 /// The limits that can keep a message from a client, or the client from connecting and subscribing.
 const LIMITS: [LimitCode; 11] = [

@@ -4,8 +4,8 @@ use tessera_tenancy::diagnosis::{InspectedClient, RecentDrop, Sharing};
 use tessera_tenancy::{LimitCode, QueueOverflow, SharedSubscriptionStrategy};
 
 use super::evidence::Case;
-use super::words::{counted, quoted, span};
 use super::{Finding, Weight};
+use crate::words::{counted, quoted, span};
 
 /// An older drop says too little about the present.
 const DROP_COUNTS_FOR_MS: u64 = 60 * 60 * 1_000;

@@ -96,6 +96,8 @@ impl Case {
                 code_at,
                 code,
             } => {
+                // A packet of 128 bytes or more needs a second byte for its length.
+                let code_at = code_at + usize::from(said.get(1).is_some_and(|len| *len >= 0x80));
                 let found = (said.first().copied(), said.get(code_at).copied());
                 assert_eq!(found, (Some(first), Some(code)), "{what}: {said:02x?}");
             }

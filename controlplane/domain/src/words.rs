@@ -1,4 +1,4 @@
-//! The parts that the sentences of an explanation share.
+//! The parts that the sentences of explanations and of advice share.
 
 use tessera_tenancy::names::escape;
 use tessera_tenancy::{
@@ -8,11 +8,11 @@ use tessera_tenancy::{
 use crate::explain::{AccessRequest, explain, variables_of};
 
 /// Why a policy does not allow something.
-pub(super) struct Denial {
+pub(crate) struct Denial {
     /// The end of a sentence.
-    pub(super) reason: String,
+    pub(crate) reason: String,
     /// What to do, if a variable lacks its value. Then the policy itself may be right.
-    pub(super) advice: Option<String>,
+    pub(crate) advice: Option<String>,
 }
 
 /// A name that a device or a caller has chosen, with its invisible characters spelled out.
@@ -21,7 +21,7 @@ pub(crate) fn quoted(name: &str) -> String {
 }
 
 /// A name for a command that somebody will paste into a shell, or the placeholder if the name is not safe there.
-pub(super) fn shell_word<'a>(name: &'a str, placeholder: &'a str) -> &'a str {
+pub(crate) fn shell_word<'a>(name: &'a str, placeholder: &'a str) -> &'a str {
     let is_plain = |c: char| c.is_ascii_alphanumeric() || "._:@-".contains(c);
     match name.starts_with(|c: char| c.is_ascii_alphanumeric()) && name.chars().all(is_plain) {
         true => name,
@@ -49,7 +49,7 @@ pub(crate) fn span(from_ms: u64, to_ms: u64) -> String {
 
 /// Why a policy does not allow an action with one topic, with the statement that decides or comes nearest. `None`: it
 /// allows it.
-pub(super) fn denial(
+pub(crate) fn denial(
     policy: &Policy,
     (username, client_id, values): (&DeviceUsername, &str, VariableValues<'_>),
     action: Action,
@@ -79,7 +79,7 @@ pub(super) fn denial(
 }
 
 /// A further sentence with the values of a policy's labels and claims. Empty if it has none.
-pub(super) fn values_text(policy: &Policy, values: VariableValues<'_>) -> String {
+pub(crate) fn values_text(policy: &Policy, values: VariableValues<'_>) -> String {
     let each = variables_of(policy, values)
         .into_iter()
         .map(|(variable, value)| match value {
@@ -106,7 +106,7 @@ fn statement(statement: &Statement) -> String {
     }
 }
 
-pub(super) const fn action_name(action: Action) -> &'static str {
+pub(crate) const fn action_name(action: Action) -> &'static str {
     match action {
         Action::Publish => "publish",
         Action::PublishRetained => "publish_retained",
