@@ -7,7 +7,7 @@
 //! - `sending` has the checks up to the publisher's acknowledgement, `receiver` those about the client and its rights, and
 //!   `transfer` those about the way to it.
 //! - `reconnects` recognizes a client or a publisher that connects again and again, and says why.
-//! - `difference` says why a filter does not match, and `words` has the parts that sentences share.
+//! - `difference` says why a filter does not match.
 
 mod difference;
 mod evidence;

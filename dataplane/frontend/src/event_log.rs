@@ -1,11 +1,10 @@
 //! The event log of tenants, as the front end uses it (protocols/devices.md, The event log).
 //!
 //! The inbox stores the log. `render` turns its entries into what customers get. `readers` runs those who read it, on the
-//! node that leads the tenant's sessions, and `work` decides what they have to do. `unheard` saves commits if nobody subscribes.
+//! node that leads the tenant's sessions, and `work` decides what they have to do.
 
 pub(crate) mod readers;
 pub(crate) mod render;
-pub(crate) mod unheard;
 mod work;
 
 use tessera_events::Event;

@@ -6,6 +6,7 @@ pub(crate) mod due_purges;
 pub(crate) mod interruptions;
 pub(crate) mod stamps;
 pub(crate) mod sweep;
+pub(crate) mod unheard_events;
 
 use std::collections::BTreeSet;
 use std::future::Future;
@@ -34,7 +35,6 @@ use crate::connected::expiring::Expiring;
 use crate::connected::index::ConnectionIndex;
 use crate::connected::mailboxes::Mailboxes;
 use crate::counts::AllCounts;
-use crate::event_log::unheard::UnheardEvents;
 use crate::fairness::throttle::Throttle;
 use crate::fairness::turns::TurnScheduler;
 use crate::metrics::Metrics;
@@ -42,6 +42,7 @@ use crate::outbox::keep_alive::Wheel;
 use crate::outbox::{ConnectionId, Outbox};
 use crate::peers::forward::Forwarder;
 use crate::peers::{BatchSender, CatchUpRounds, OneWayWindow, PeerStream, Peers};
+use crate::state::unheard_events::UnheardEvents;
 use crate::tenant::publisher_rights::PublisherRights;
 use crate::tenant::{Tenant, Tenants};
 

@@ -564,8 +564,9 @@ fn a_full_queue_follows_the_setting() {
         t.limit(LimitCode::QueueMessages, 5);
         t.client().state.queued_messages = 5;
     });
-    full.gives(Queued, "queue", "oldest messages are dropped");
+    full.gives(Queued, "queue", "publishers wait");
     let by = |overflow| full.with(|t| t.evidence.tenant.settings.queue_overflow = overflow);
+    by(QueueOverflow::DropOldest).gives(Queued, "queue", "oldest messages are dropped");
     by(QueueOverflow::RefusePublisher).gives(NotDelivered, "queue", "publishers are refused");
     let newest = by(QueueOverflow::DropNewest);
     newest.gives(NotDelivered, "queue", "`queue_messages` is 5");

@@ -53,7 +53,7 @@ fn a_push_with_unknown_limits_settings_and_values_is_applied_and_kept_whole() {
         let if_unset = LimitCode::PublishesPerSecond.row().if_unset;
         assert_eq!(record.limits.get(LimitCode::PublishesPerSecond), if_unset);
         let settings = record.settings.effective();
-        assert_eq!(settings.queue_overflow, QueueOverflow::DropOldest);
+        assert_eq!(settings.queue_overflow, QueueOverflow::Wait);
         let strategy = settings.shared_subscription_strategy;
         assert_eq!(strategy, SharedSubscriptionStrategy::Sticky);
         // The next version finds all of it.

@@ -17,7 +17,7 @@ pub(super) struct Work {
     /// `None`: the setting is off.
     pub(super) bounds: Option<LogBounds>,
     pub(super) readers: Vec<ObjectId>,
-    /// When to store `log.published`, if that is [only in memory](super::unheard).
+    /// When to store `log.published`, if that is [only in memory](crate::state::unheard_events).
     pub(super) store_due_ms: Option<u64>,
 }
 

@@ -20,8 +20,8 @@ use tessera_mqtt::{
 use tessera_shard::Engine;
 use tessera_tenancy::secret::RANDOM_LEN;
 use tessera_tenancy::{
-    Action, ChangeBody, CredentialId, Effect, GeneratedSecret, LimitCode, LimitValues, Policy,
-    SecretKind, Statement, TenantId, TenantRecord,
+    Action, ChangeBody, CredentialId, Effect, EventLog, GeneratedSecret, LimitCode, LimitValues,
+    Policy, SecretKind, Statement, TenantId, TenantRecord, TenantSettings,
 };
 use tessera_test_support::client::PacketClient;
 use tessera_test_support::frontend::start_without_threads;
@@ -432,7 +432,12 @@ pub(super) fn credential(name: &str, policy: Policy) -> ChangeBody {
 
 fn tenant(slug: &str) -> TenantRecord {
     TenantRecord {
-        settings: impatient_settings().into(),
+        // Without the log, events reach the rig's collector.
+        settings: TenantSettings {
+            event_log: EventLog::Off,
+            ..impatient_settings()
+        }
+        .into(),
         ..tenant_record(slug, "dev", LimitValues::UNSET)
     }
 }

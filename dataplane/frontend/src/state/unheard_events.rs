@@ -18,13 +18,13 @@ const STORED_EVERY_MS: u64 = 10_000;
 pub(crate) struct UnheardEvents(Mutex<BTreeMap<TenantId, (EventCursor, u64)>>);
 
 impl UnheardEvents {
-    pub(super) fn note(&self, tenant: TenantId, until: EventCursor, now_ms: u64) {
+    pub(crate) fn note(&self, tenant: TenantId, until: EventCursor, now_ms: u64) {
         let due_ms = (now_ms + 1).next_multiple_of(STORED_EVERY_MS);
         self.0.lock().entry(tenant).or_insert((until, due_ms)).0 = until;
     }
 
     /// Moves the log's position past these events, and returns when to store that. `None`: it is stored.
-    pub(super) fn skip(&self, tenant: TenantId, log: &mut LogState) -> Option<u64> {
+    pub(crate) fn skip(&self, tenant: TenantId, log: &mut LogState) -> Option<u64> {
         let mut all = self.0.lock();
         let &(until, due_ms) = all.get(&tenant)?;
         if until <= log.published || !log.is_open {
@@ -35,7 +35,7 @@ impl UnheardEvents {
         Some(due_ms)
     }
 
-    pub(super) fn forget(&self, tenant: TenantId) {
+    pub(crate) fn forget(&self, tenant: TenantId) {
         self.0.lock().remove(&tenant);
     }
 }
