@@ -34,7 +34,7 @@ impl<'a> Amount<'a> {
     }
 
     pub(super) async fn below_at_above_raised_and_lowered(&mut self) {
-        if self.what == Use::QueuedMessage {
+        if matches!(self.what, Use::QueuedMessage | Use::Retained) {
             self.tenant
                 .set("queue_overflow", Some("refuse_publisher"))
                 .await;

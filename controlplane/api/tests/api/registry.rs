@@ -49,7 +49,8 @@ async fn every_limit_and_setting_reaches_rest_the_database_and_the_nodes() {
         for word in row.values {
             let body = json!({"settings": {row.name: word}});
             let tenant = rig.patch(TENANT, &body).expect(200).await.json();
-            assert_eq!(tenant["settings"][row.name], *word);
+            let shown = ((row.name, *word) != ("queue_overflow", "wait")).then_some(*word);
+            assert_eq!(tenant["settings"][row.name].as_str(), shown);
             assert_eq!(stored(&rig, "settings").await[row.name], *word);
             let told = record(node.change().await.body);
             assert_eq!(told.settings.effective().words()[at], *word);

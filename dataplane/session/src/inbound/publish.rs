@@ -227,7 +227,12 @@ impl Inbound {
             Some(bound) => format!("{}, the bound is {bound}", refused.text).into(),
             None => refused.text.into(),
         };
-        self.refuse(sent, &Violation::new(refused.reason, text))
+        let mut violation = Violation::new(refused.reason, text);
+        // The only bound that the decoder has for a topic's form is that of its levels.
+        if refused.reason == ReasonCode::TopicNameInvalid && refused.bound.is_some() {
+            violation = violation.of_limit("topic_levels_max", self.limits.topic_levels_max);
+        }
+        self.refuse(sent, &violation)
     }
 
     pub(super) fn handle_pubrel(

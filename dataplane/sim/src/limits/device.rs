@@ -22,6 +22,8 @@ use crate::service::pipe::DeviceEnd;
 const ANSWER_MAX: Duration = Duration::from_secs(20);
 /// What is on its way arrives within this time.
 pub(crate) const ARRIVAL: Duration = Duration::from_millis(200);
+/// An MQTT 3 connection that ends for a message beyond a limit is closed within this time.
+const PACED_CLOSE: Duration = Duration::from_secs(3);
 
 pub(crate) type Outcome = Result<(), Failure>;
 
@@ -154,7 +156,11 @@ impl Device {
         // Retained messages of earlier tries.
         self.messages_after(ARRIVAL).await?;
         self.send([publish(message)]).await?;
-        passes_if(self.messages_after(ARRIVAL).await? == 1, Stop::Dropped)
+        let mut arrived = self.messages_after(ARRIVAL).await?;
+        if arrived == 0 {
+            arrived = self.messages_after(PACED_CLOSE).await?;
+        }
+        passes_if(arrived == 1, Stop::Dropped)
     }
 
     /// Whether the server has not closed the connection.

@@ -124,7 +124,7 @@ pub(super) fn of_setting(name: &str, version: ProtocolVersion) -> Option<Probe> 
         "shared_subscriptions_available" => (Feature::Share, "no", [Code(0x9E), Code(0x80)]),
         "subscription_ids_available" => (Feature::SubscriptionId, "no", [Code(0xA1), Nothing]),
         "shared_subscription_strategy" => (Feature::MembersTakeTurns, "sticky", [Less; 2]),
-        "queue_overflow" => (Feature::FullQueueDrops, "refuse_publisher", STORE),
+        "queue_overflow" => (Feature::FullQueueRefusesNobody, "refuse_publisher", STORE),
         "over_rate" => (Feature::OverRateWaits, "refuse", [Less; 2]),
         "session_handover" => (Feature::Handover, "same_login", [Code(0x85); 2]),
         "wide_subscriptions" => (Feature::WideIsRefused, "filter", [Less; 2]),

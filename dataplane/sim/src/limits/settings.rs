@@ -4,12 +4,16 @@ use std::time::Duration;
 
 use tessera_mqtt::{Message, Packet, ProtocolVersion, Qos, SubscriptionId};
 use tessera_tenancy::{Action, Effect, LimitCode, Policy, Statement};
+use tokio::time::timeout;
 
 use super::device::{
     ARRIVAL, Device, Failure, Outcome, Stop, holds, message, passes_if, prepared, publish,
     retained, subscribe, unacknowledged,
 };
 use super::nodes::Tenant;
+
+/// A message that has no answer after this time waits.
+const REFUSED_WITHIN: Duration = Duration::from_secs(3);
 
 /// What works by default.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -21,7 +25,7 @@ pub(super) enum Feature {
     Share,
     SubscriptionId,
     MembersTakeTurns,
-    FullQueueDrops,
+    FullQueueRefusesNobody,
     OverRateWaits,
     ManyInFlight,
     Handover,
@@ -33,7 +37,7 @@ impl Feature {
     /// A limit that has to be 1, because the setting says what happens at it.
     pub(super) const fn limit(self) -> Option<LimitCode> {
         match self {
-            Self::FullQueueDrops => Some(LimitCode::QueueMessages),
+            Self::FullQueueRefusesNobody => Some(LimitCode::QueueMessages),
             Self::OverRateWaits => Some(LimitCode::ClientPublishesPerSecond),
             Self::Version
             | Self::Qos2
@@ -88,14 +92,15 @@ impl Feature {
                 prepared(device.send(vec![unacknowledged(name, 1)?; 4]).await)?;
                 passes_if(first.messages_after(ARRIVAL).await? == 2, Stop::Less)
             }
-            Self::FullQueueDrops => {
+            Self::FullQueueRefusesNobody => {
                 prepared(
                     tenant
                         .store_subscription(0, &format!("q{name}"), name)
                         .await,
                 )?;
                 prepared(device.publish(message(name, 1)?).await)?;
-                device.publish(message(name, 1)?).await
+                let answer = timeout(REFUSED_WITHIN, device.publish(message(name, 1)?));
+                answer.await.unwrap_or(Ok(()))
             }
             Self::ManyInFlight => receive_two_unacknowledged(&mut device, name).await,
             Self::Handover => {

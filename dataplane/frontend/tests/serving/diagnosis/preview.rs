@@ -221,10 +221,13 @@ async fn the_queued_messages_that_are_counted_are_those_that_the_real_change_dro
     }
 
     put_policy(&harness, ACME, narrow());
+    // Long runs of denied messages are skipped in turns, so the readers stay.
+    let mut connected = Vec::new();
     for (hello, allowed) in readers.iter().zip([EACH, 0]) {
         let mut reader = harness.connected(hello).await;
         reader.receive_all(allowed).await;
         reader.expect_nothing().await;
+        connected.push(reader);
     }
     until(|| denied(&harness) == 3 * EACH as u64).await;
 }
