@@ -121,7 +121,7 @@ impl Serving {
     fn admit_publish(&mut self, publish: &InboundPublish) -> Result<Admission, End> {
         let can_refuse = publish.ticket.is_none() || self.link.is_v5();
         let session = &mut self.session;
-        if session.awaits_room
+        if session.ignores_publishes
             && let Some(ticket) = publish.ticket
         {
             self.ignore_publish(ticket, publish.message.body_bytes());

@@ -61,8 +61,8 @@ pub(super) struct Session {
     /// A command or message of this connection, or of the one that it has replaced, may take effect although nobody waits
     /// for it any more.
     pub(super) needs_flush: bool,
-    /// No further message is acknowledged, and the connection ends when a [full queue](super::publish::full_queue) may have room.
-    pub(super) awaits_room: bool,
+    /// Further messages of QoS 1 and 2 get no answer, because the client sends them again behind an earlier one that had no room.
+    pub(super) ignores_publishes: bool,
     /// The session has resumed with a subscription that its policy denies. So the outbox checks each message.
     pub(super) keeps_denied_subscriptions: bool,
     /// Bytes of the client's messages that wait for the stores, or for receivers without room.
@@ -105,7 +105,7 @@ impl Session {
             skipping: None,
             pending_qos0: 0,
             needs_flush: false,
-            awaits_room: false,
+            ignores_publishes: false,
             keeps_denied_subscriptions: false,
             waiting_bytes: 0,
             permit,

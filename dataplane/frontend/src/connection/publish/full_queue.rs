@@ -33,13 +33,15 @@ impl Serving {
             return false;
         };
         let session = &mut self.session;
-        if self.link.is_v5() || !(session.awaits_room || self.link.inbound.is_dup(publish.ticket)) {
+        if self.link.is_v5()
+            || !(session.ignores_publishes || self.link.inbound.is_dup(publish.ticket))
+        {
             return false;
         }
         self.link.inbound.abandon_publish(publish.ticket);
         session.waiting_bytes -= publish.waiting_bytes;
         session.needs_flush = true;
-        if !std::mem::replace(&mut session.awaits_room, true) {
+        if !std::mem::replace(&mut session.ignores_publishes, true) {
             let (inbox, limits) = (self.state.inbox.clone(), Arc::clone(&session.tenant.limits));
             // Any queue can free the tenant's storage.
             let queue = queue.clone().filter(|_| full.of != LimitCode::SessionBytes);

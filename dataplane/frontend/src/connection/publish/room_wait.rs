@@ -176,7 +176,7 @@ impl Serving {
     /// The client has gone, and sends this message and the later ones of QoS 1 and 2 again when it is back. Its other packets
     /// are still handled.
     fn leave_unanswered(&mut self, publish: &InboundPublish) {
-        self.session.awaits_room = true;
+        self.session.ignores_publishes = true;
         if let Some(ticket) = publish.ticket {
             self.ignore_publish(ticket, publish.message.body_bytes());
         }
