@@ -5,9 +5,8 @@ use tessera_tenancy::TenantSlug;
 use tessera_tenancy::findings::{
     DeadLetters, EndingSessions, Fill, NamedQueue, OldBacklog, WhenFull,
 };
-use tessera_tenancy::names::escape;
 
-use crate::words::{counted, quoted, span};
+use crate::words::{counted, quoted, shell_word, span};
 
 /// A trouble in words.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -140,11 +139,9 @@ impl Advice {
                 "Let that client take its messages. If it is gone for good, delete its session with them: {}.",
                 delete_command(tenant, client)
             ),
-            Some(NamedQueue::Share(filter)) => format!(
-                "Let a member take its messages: `tessera sub --tenant {tenant} {}`. They are deleted with the last \
-                 member's session.",
-                shell_quoted(filter, "FILTER")
-            ),
+            Some(NamedQueue::Share(_)) => {
+                "Connect a member of that shared subscription. Its messages are deleted with the last member's session.".to_owned()
+            }
             Some(NamedQueue::Backlog(name)) => format!(
                 "Make that integration deliver. `tessera integration get {tenant} {name}` says what holds it back."
             ),
@@ -166,23 +163,8 @@ impl Advice {
 }
 
 fn delete_command(tenant: &TenantSlug, client: &str) -> String {
-    let options_end = if client.starts_with('-') { "-- " } else { "" };
-    let client = shell_quoted(client, "CLIENT");
-    format!("`tessera client delete {tenant} {options_end}{client}`")
-}
-
-/// A name that a device has chosen, as one word of a shell. If it has a character that ends quotes in some shell, or that is
-/// not shown as it is, the placeholder stands in.
-fn shell_quoted(name: &str, placeholder: &str) -> String {
-    let is_plain = |c: char| c.is_ascii_alphanumeric() || "._:-/".contains(c);
-    let is_quotable = |c: char| c.is_alphanumeric() || is_plain(c) || " $#+@=,*".contains(c);
-    if name.chars().all(is_plain) {
-        name.to_owned()
-    } else if name.chars().all(is_quotable) && escape(name) == name {
-        format!("'{name}'")
-    } else {
-        placeholder.to_owned()
-    }
+    let client = shell_word(client, "CLIENT");
+    format!("`tessera client delete {tenant} {client}`")
 }
 
 #[cfg(test)]
@@ -239,8 +221,7 @@ mod tests {
         for (client, word) in [
             ("pump-7", "pump-7"),
             ("hall 2/$(x", "CLIENT"),
-            ("hall 2/$x", "'hall 2/$x'"),
-            ("--help", "-- --help"),
+            ("--help", "CLIENT"),
             ("a'; rm x", "CLIENT"),
             ("a`b", "CLIENT"),
             ("a\u{fffd}", "CLIENT"),

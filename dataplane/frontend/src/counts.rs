@@ -10,7 +10,7 @@ use std::sync::atomic::{Ordering, fence};
 use std::time::Duration;
 
 use parking_lot::Mutex;
-use tessera_events::{Events, TenantEvents};
+use tessera_events::{Event, Events, Sampled, TenantEvents};
 use tessera_limits::{Refusal, TenantLimits};
 use tessera_mqtt::{ClientId, ReasonCode, TopicName};
 use tessera_tenancy::integration::owner_of;
@@ -188,6 +188,17 @@ impl TenantCounts {
             self.diagnostics
                 .note_loss(Loss::LeftWaiting, more, affected);
         }
+    }
+
+    /// Tells the tenant, at most once a second, that a limit with this `value` is reached.
+    pub(crate) fn report_limit(&self, limit: LimitCode, value: u64, date_ms: impl FnOnce() -> u64) {
+        let event = |count| Event::LimitReached {
+            limit: limit.name(),
+            value,
+            count,
+        };
+        let now = (self.clock.now(), date_ms);
+        self.events.report_sample(Sampled::LimitReached, now, event);
     }
 
     fn count_dropped(&self, reason: DropReason, more: u64) {

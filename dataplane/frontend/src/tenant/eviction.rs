@@ -6,7 +6,6 @@
 use std::time::Duration;
 
 use parking_lot::Mutex;
-use tessera_events::{Event, Sampled};
 use tessera_inbox::{Inbox, TenantBounds};
 use tessera_limits::TenantLimits;
 use tessera_mqtt::ClientId;
@@ -159,21 +158,13 @@ fn report_evicted(
 ) {
     const LIMIT: LimitCode = LimitCode::SessionBytes;
     counts.limits.count_exceeded_times(LIMIT, count);
-    let (limit, topic) = (LIMIT.name(), None);
+    let topic = None;
     counts.add_dropped(DropReason::QueueFull, count, Affected { client, topic });
     // The inbox cannot tell this from a request that deletes dead letters, which is no loss.
     if let Some(client) = client.filter(|client| is_dead_letter_client(client.as_bytes())) {
         counts.add_to_backlog_drops(client, count);
     }
-    let now = (counts.clock.now(), || environment.date_ms());
-    let event = |count| Event::LimitReached {
-        limit,
-        value,
-        count,
-    };
-    counts
-        .events
-        .report_sample(Sampled::LimitReached, now, event);
+    counts.report_limit(LIMIT, value, || environment.date_ms());
 }
 
 impl State {

@@ -86,7 +86,7 @@ impl Serving {
     /// Waits until the tenant's large packets on this node leave room for one more. The client is served meanwhile.
     async fn wait_to_receive(&mut self, len: usize) -> Result<MemoryPermit, End> {
         let (state, tenant) = (Arc::clone(&self.state), &self.session.tenant);
-        let cost = cost_of(len, tenant.limits.limit(LimitCode::MemoryBytes));
+        let cost = share_of_budget(len, tenant.limits.limit(LimitCode::MemoryBytes));
         let mut acquiring = pin!(state.received_payloads.acquire(tenant.id, cost));
         if let Some(permit) = acquiring.as_mut().now_or_never() {
             return Ok(permit);
@@ -174,7 +174,7 @@ impl Drop for InTransit {
 
 /// What a packet takes of its tenant's budget, which has the same size for all. Under a lower `memory_bytes` it takes more, so that
 /// only so many bytes fit. One that is larger than the limit takes the whole budget.
-fn cost_of(len: usize, memory_bytes: Option<u64>) -> usize {
+fn share_of_budget(len: usize, memory_bytes: Option<u64>) -> usize {
     let budget = u64::from(RECEIVED_PAYLOAD_BYTES_MAX);
     let cost = len as u64 * budget / memory_bytes.unwrap_or(budget).clamp(1, budget);
     usize::try_from(cost).unwrap_or(usize::MAX)

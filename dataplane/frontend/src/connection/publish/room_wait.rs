@@ -5,9 +5,8 @@ use std::collections::VecDeque;
 use std::sync::Arc;
 use std::time::Duration;
 
-use tessera_events::{Event, Sampled};
 use tessera_mqtt::Message;
-use tessera_session::{self as session, InboundPublish};
+use tessera_session::{Event, InboundPublish};
 use tessera_tenancy::LimitCode;
 use tokio::time::{Instant, sleep};
 
@@ -160,7 +159,7 @@ impl Serving {
                 break;
             };
             let event = self.handle_packet(packet, &self.session.outbox.traces())?;
-            if let session::Event::Subscribe(request) = event {
+            if let Event::Subscribe(request) = event {
                 self.subscribe(request).await?;
             }
         }
@@ -200,15 +199,7 @@ impl Serving {
     fn report_waiting(&self, limit: LimitCode) {
         let (state, counts) = (&self.state, &self.session.tenant.counts);
         let value = Full::at_limit(&counts.limits, limit).max;
-        let event = |count| Event::LimitReached {
-            limit: limit.name(),
-            value,
-            count,
-        };
-        let now = (state.clock.now(), || state.environment.date_ms());
-        counts
-            .events
-            .report_sample(Sampled::LimitReached, now, event);
+        counts.report_limit(limit, value, || state.environment.date_ms());
     }
 }
 

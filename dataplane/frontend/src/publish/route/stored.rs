@@ -8,7 +8,6 @@ use std::time::Duration;
 
 use futures_util::FutureExt as _;
 use tessera_dist::Receiver;
-use tessera_events::{Event, Sampled};
 use tessera_inbox::{
     InsertError, InsertOutcome, InsertRequest, PublishOrigin, QueueBounds, SHARED_TARGETS_MAX,
     Target, WillNumber,
@@ -423,14 +422,8 @@ fn check_put(
                 .counts
                 .add_dropped(DropReason::RetainedFull, 1, affected);
             // Only a publisher of MQTT 5 at QoS 1 or 2 can be told, so the tenant is.
-            let now = (state.clock.now(), || state.environment.date_ms());
-            let event = |count| Event::LimitReached {
-                limit: full.of.name(),
-                value: full.max,
-                count,
-            };
-            let events = &tenant.counts.events;
-            events.report_sample(Sampled::LimitReached, now, event);
+            let date_ms = || state.environment.date_ms();
+            tenant.counts.report_limit(full.of, full.max, date_ms);
             Err(Refused::RetainedFull(full).into())
         }
         PutOutcome::Stored { .. }
