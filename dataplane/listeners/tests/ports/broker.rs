@@ -60,9 +60,9 @@ impl Broker {
         Self::open(LimitValues::UNSET, adjust).await
     }
 
-    /// The same for a tenant that may send the largest packets.
-    pub(crate) async fn start_for_large_messages() -> Self {
-        let limits = LimitValues::UNSET.with(LimitCode::PacketBytesMax, Some(16 << 20));
+    /// The same for a tenant that may send packets of so many bytes.
+    pub(crate) async fn start_for_packets_of(bytes_max: u64) -> Self {
+        let limits = LimitValues::UNSET.with(LimitCode::PacketBytesMax, Some(bytes_max));
         Self::open(limits, |_| {}).await
     }
 

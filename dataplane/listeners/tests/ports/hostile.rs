@@ -11,6 +11,8 @@ use crate::line::{Line, Neighbour, bytes_of};
 
 /// The codec's table of hostile packets. Its first lines explain it.
 const REACTIONS: &str = include_str!("../../../../libs/mqtt/tests/codec/data/reactions.txt");
+/// The limit for which that table is written.
+const PACKET_BYTES_MAX: u64 = 1 << 20;
 /// The rows about frames and CONNECT have numbers up to this one.
 const LAST_ROW: u8 = 47;
 /// Rows with this in their name are about limits that the codec's tests set. The front end has others.
@@ -44,7 +46,7 @@ enum ExpectedReply {
 
 #[tokio::test]
 async fn a_wrong_packet_is_answered_on_every_port_and_disturbs_nobody() {
-    let broker = Rc::new(Broker::start().await);
+    let broker = Rc::new(Broker::start_for_packets_of(PACKET_BYTES_MAX).await);
     let cases: Rc<[Case]> = cases().into();
     assert!(cases.len() > 200, "{}", cases.len());
     let (local, mut clients) = (LocalSet::new(), JoinSet::new());

@@ -77,7 +77,7 @@ async fn packets_may_be_cut_into_frames_in_any_way() {
 
 #[tokio::test]
 async fn a_large_message_passes_every_port_also_as_one_frame() {
-    let broker = Broker::start_for_large_messages().await;
+    let broker = Broker::start_for_packets_of(16 << 20).await;
     let payload = (0..=250).collect::<Vec<u8>>().repeat(12_000);
     let message = Message::new(TopicName::try_from("t").unwrap(), payload);
     let publish = bytes_of(&Packet::Publish(Publish::new(message, None)), V5);
