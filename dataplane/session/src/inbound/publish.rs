@@ -231,6 +231,7 @@ impl Inbound {
         // The only bound that the decoder has for a topic's form is that of its levels.
         if refused.reason == ReasonCode::TopicNameInvalid && refused.bound.is_some() {
             violation = violation.of_limit("topic_levels_max", self.limits.topic_levels_max);
+            self.limits.refusals.count(&violation);
         }
         self.refuse(sent, &violation)
     }

@@ -2,8 +2,8 @@
 
 use bytes::BytesMut;
 use tessera_mqtt::{
-    FilterSpec, Packet, PacketId, ReasonCode, SubAck, Subscribe, SubscribeFilter, UnsubAck,
-    Unsubscribe,
+    FilterError, FilterSpec, Packet, PacketId, ReasonCode, SubAck, Subscribe, SubscribeFilter,
+    UnsubAck, Unsubscribe,
 };
 
 use super::Inbound;
@@ -118,9 +118,9 @@ impl Inbound {
         let filters = subscribe.filters.into_iter().enumerate();
         let mut refusal = None;
         let entries = filters.map(|(index, filter)| {
-            let spec = filter.spec().ok().map(resolve_queue);
+            let spec = filter.spec().map(resolve_queue);
             let target = match self.filter_fault(index, spec.as_ref(), has_id) {
-                None => spec.ok_or(ReasonCode::TopicFilterInvalid),
+                None => spec.map_err(|_ill_formed| ReasonCode::TopicFilterInvalid),
                 Some(fault) => {
                     self.limits.refusals.count(&fault);
                     refusal.get_or_insert_with(|| Box::new(fault.detail()));
@@ -169,14 +169,18 @@ impl Inbound {
     fn filter_fault(
         &self,
         index: usize,
-        spec: Option<&FilterSpec>,
+        spec: Result<&FilterSpec, &FilterError>,
         has_id: bool,
     ) -> Option<Violation> {
         let limits = &self.limits;
         if index >= limits.filters_per_packet_max {
             return Some(self.excess());
         }
-        let spec = spec?;
+        let too_many_levels = || too_long("topic_levels_max", limits.topic_levels_max, "levels");
+        let spec = match spec {
+            Err(FilterError::Levels { .. }) => return Some(too_many_levels()),
+            spec => spec.ok()?,
+        };
         if let Some(text) = unsupported(spec) {
             return Some(Violation::fixed(ReasonCode::TopicFilterInvalid, text));
         }
@@ -204,16 +208,17 @@ impl Inbound {
         }
         let share = spec.share.as_ref();
         let name_bytes = share.map_or(0, |share| share.name.as_bytes().len());
-        let (limit, max, unit) = if spec.filter.levels().nth(limits.topic_levels_max).is_some() {
-            ("topic_levels_max", limits.topic_levels_max, "levels")
-        } else if spec.filter.as_bytes().len().max(name_bytes) > limits.topic_bytes_max {
-            ("topic_bytes_max", limits.topic_bytes_max, "bytes")
-        } else {
-            return None;
-        };
-        let text = format!("the filter has more than {max} {unit}");
-        Some(Violation::new(ReasonCode::TopicFilterInvalid, text).of_limit(limit, max))
+        if spec.filter.levels().nth(limits.topic_levels_max).is_some() {
+            return Some(too_many_levels());
+        }
+        (spec.filter.as_bytes().len().max(name_bytes) > limits.topic_bytes_max)
+            .then(|| too_long("topic_bytes_max", limits.topic_bytes_max, "bytes"))
     }
+}
+
+fn too_long(limit: &'static str, max: usize, unit: &str) -> Violation {
+    let text = format!("the filter has more than {max} {unit}");
+    Violation::new(ReasonCode::TopicFilterInvalid, text).of_limit(limit, max)
 }
 
 /// Stands in requests without a packet.

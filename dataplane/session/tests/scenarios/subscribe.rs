@@ -295,6 +295,18 @@ fn filters_past_the_tenants_limits_are_refused() {
 }
 
 #[test]
+fn a_filter_with_more_levels_than_the_decoder_takes_is_told_the_limit() {
+    let limits = ServerLimits {
+        topic_levels_max: 128,
+        ..ServerLimits::default()
+    };
+    let mut pair = Pair::online_with(V5, limits, |_| {});
+    let request = request(&mut pair, subscribe_of(&[&"/".repeat(128)]));
+    let refusal = format!("{:?}", request.refusal);
+    assert!(refusal.contains("topic_levels_max"), "{refusal}");
+}
+
+#[test]
 fn filters_past_the_decoders_bound_are_answered_0x97_each() {
     let mut pair = Pair::online(V5);
     let filters = vec!["t"; 1_030];
