@@ -1,6 +1,7 @@
 //! Time and random numbers. A simulation can replace both.
 
 use std::fmt;
+use std::hash::{BuildHasher as _, RandomState};
 use std::time::{Duration, SystemTime, UNIX_EPOCH};
 
 use tessera_mqtt::Message;
@@ -15,7 +16,7 @@ pub struct Environment {
     /// The date in Unix milliseconds, for tokens, certificates and everything that people see. It can jump in both
     /// directions. Default: the same as `unix_ms`.
     pub date_ms: Option<tessera_shard::Clock>,
-    /// For client identifiers that the server assigns. Default: the system's random numbers.
+    /// For identifiers that the server assigns, and for random choices. Default: the system's random numbers.
     pub random: Option<tessera_shard::Random>,
     /// Threads that serve no devices, for the renewal of leases. Default: those of the devices.
     pub cluster_threads: Option<tokio::runtime::Handle>,
@@ -65,6 +66,12 @@ impl Environment {
         };
         let ahead_ms = date().wrapping_sub(self.now_ms()).cast_signed();
         ahead_ms.saturating_add(500).div_euclid(1_000) * 1_000
+    }
+
+    /// A random number that need not be secret.
+    pub(crate) fn seed(&self) -> u64 {
+        let random = self.random.as_ref();
+        random.map_or_else(|| RandomState::new().hash_one(0_u8), |random| random())
     }
 
     /// Random bytes that nobody can guess.

@@ -293,7 +293,7 @@ fn assemble(services: Services, environment: Environment) -> FrontendState {
         )),
         due_purges: DuePurges::default(),
         interruptions: Interruptions::default(),
-        stamper: Stamper::new(),
+        stamper: Stamper::new(environment.seed()),
         config: services.config,
         limits,
         dist,

@@ -108,7 +108,12 @@ impl FrontendState {
     ) -> Result<Arc<Tenant>, LoadError> {
         self.note_spending(id);
         self.tenants
-            .ensure(id, limits, (&self.dist, &self.inbox), &self.counts)
+            .ensure(
+                id,
+                limits,
+                (&self.dist, &self.inbox),
+                (&self.counts, &self.environment),
+            )
             .await
     }
 

@@ -31,7 +31,6 @@ pub(crate) mod store_batch;
 pub(crate) mod store_future;
 
 use std::collections::BTreeMap;
-use std::hash::{BuildHasher as _, RandomState};
 use std::ops::ControlFlow;
 use std::sync::atomic::{AtomicUsize, Ordering};
 use std::sync::{Arc, Weak};
@@ -46,6 +45,7 @@ use tessera_tenancy::{
     LimitCode, NodeId, PrincipalId, SharedSubscriptionStrategy, TenantId, WideSubscriptions,
 };
 
+use crate::clock::Environment;
 use crate::counts::{AllCounts, TenantCounts};
 use crate::fairness::line::Line;
 use crate::metrics::Gauge;
@@ -245,7 +245,7 @@ impl Tenants {
         id: TenantId,
         limits: Arc<TenantLimits>,
         (dist, inbox): (&Dist, &Inbox),
-        counts: &AllCounts,
+        (counts, environment): (&AllCounts, &Environment),
     ) -> Result<Arc<Tenant>, LoadError> {
         if let Some(tenant) = self.live(id, &limits) {
             return Ok(tenant);
@@ -282,7 +282,7 @@ impl Tenants {
             peer_streams: Mutex::default(),
             dist: dist.clone(),
             share_turn: AtomicUsize::new(0),
-            rng: Rng::new(RandomState::new().hash_one(id)),
+            rng: Rng::new(environment.seed()),
             stored_online: Gauge::default(),
             integration_connections: Gauge::default(),
             figures_of_others: Mutex::default(),

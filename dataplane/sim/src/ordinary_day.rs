@@ -17,12 +17,13 @@ use tessera_tenancy::{
     Action, ChangeBody, CredentialId, CredentialRecord, Effect, LimitCode, LimitValues, ObjectId,
     Policy, SettingValues, Statement,
 };
-use tokio::time::{Instant, sleep, timeout};
+use tokio::time::{sleep, timeout};
 
 use self::clients::{Consumer, Sensor, secret_of, take_pictures};
 use self::ledger::Ledger;
 use crate::contract;
-use crate::journal::{Journal, Violation};
+use crate::invariants::no_panic;
+use crate::journal::{Journal, Record, Violation};
 use crate::limits::device::{Failure, Outcome, holds};
 use crate::limits::nodes::{Nodes, Tenant};
 use crate::outcome::Course;
@@ -59,11 +60,14 @@ enum Mishap {
 }
 
 /// Runs the whole data plane from a seed: first under faults, and then through an ordinary day. With `is_traced` the outcome has a line
-/// for each event of the first part. An error if there is no runtime to run it on.
+/// for each event. An error if there is no runtime to run it on.
 pub fn run_service_seed(seed: u64, course: Course, is_traced: bool) -> io::Result<ServiceOutcome> {
     let mut outcome = run_with_faults(seed, course, is_traced)?;
     if outcome.violation.is_none() {
-        match run(seed)? {
+        let (kept, record) = run(seed, is_traced)?;
+        outcome.trace_hash ^= record.hash;
+        outcome.lines.extend(record.lines);
+        match kept {
             Ok(kept) => outcome.counts.kept = kept,
             Err(violation) => outcome.violation = Some(violation),
         }
@@ -71,8 +75,8 @@ pub fn run_service_seed(seed: u64, course: Course, is_traced: bool) -> io::Resul
     Ok(outcome)
 }
 
-/// Returns how many copies were owed.
-fn run(seed: u64) -> io::Result<Result<u64, Violation>> {
+/// Returns how many copies were owed, and what has happened.
+fn run(seed: u64, is_traced: bool) -> io::Result<(Result<u64, Violation>, Record)> {
     let mut rng = Rng::of_part(seed, 11);
     let mut plan = Plan::plain(seed, MEMBERS as u64);
     plan.is_placed = true;
@@ -86,18 +90,28 @@ fn run(seed: u64) -> io::Result<Result<u64, Violation>> {
     }
     let mut builder = tokio::runtime::Builder::new_current_thread();
     let runtime = builder.enable_time().start_paused(true).build()?;
-    Ok(runtime.block_on(async {
-        let (world, began) = (World::new(plan, Journal::new(false)), Instant::now());
+    no_panic::watch();
+    let (lived, record, at) = runtime.block_on(async {
+        let journal = Journal::new(is_traced);
+        let world = World::new(plan, journal.clone());
         world.start();
         let lived = timeout(DAY_MAX, Box::pin(live(&world, rng))).await;
         world.end();
         let lived = lived.unwrap_or_else(|_late| Err("publishers still wait".into()));
-        lived.map_err(|failure| Violation {
-            invariant: NOTHING_IS_DISCARDED,
-            detail: format!("{failure:?}"),
-            at: began.elapsed(),
-        })
-    }))
+        (lived, journal.record(), journal.elapsed())
+    });
+    drop(runtime);
+    let violation = |invariant, detail| Violation {
+        invariant,
+        detail,
+        at,
+    };
+    // A panic may have caused the other violation.
+    let kept = match no_panic::end() {
+        Ok(()) => lived.map_err(|failure| violation(NOTHING_IS_DISCARDED, format!("{failure:?}"))),
+        Err(detail) => Err(violation(no_panic::NAME, detail)),
+    };
+    Ok((kept, record))
 }
 
 async fn live(world: &World, mut rng: Rng) -> Result<u64, Failure> {
@@ -313,7 +327,7 @@ fn only_connect() -> Result<Policy, Failure> {
 mod tests {
     #[test]
     fn nothing_is_discarded_on_the_first_days() {
-        let days = (0..6).map(|seed| (seed, super::run(seed).unwrap()));
+        let days = (0..6).map(|seed| (seed, super::run(seed, false).unwrap().0));
         let wrong = days.filter(|(_, kept)| !kept.as_ref().is_ok_and(|kept| *kept > 150));
         assert_eq!(Vec::from_iter(wrong), []);
     }

@@ -1,6 +1,5 @@
 //! Makes the stamps of messages for integrations (protocols/messages.md, Integrations).
 
-use std::hash::{BuildHasher as _, RandomState};
 use std::sync::atomic::{AtomicU32, Ordering};
 
 use tessera_mqtt::{ClientId, Message};
@@ -23,9 +22,9 @@ pub(crate) struct PublisherNames {
 }
 
 impl Stamper {
-    pub(crate) fn new() -> Self {
+    pub(crate) const fn new(random: u64) -> Self {
         Self {
-            random: RandomState::new().hash_one(0_u8),
+            random,
             count: AtomicU32::new(0),
         }
     }
