@@ -41,6 +41,7 @@ fn owned_life(of: SessionPrefix<'_>) -> OwnedLife {
 /// All that a tenant's rows say, gathered.
 #[derive(Debug, Default)]
 struct Seen {
+    is_partition: bool,
     figures: TenantRow,
     sums: TenantRow,
     /// Runs that refer to each block, as counted.
@@ -82,6 +83,7 @@ pub(crate) fn assert_invariants(rows: &dyn Rows, tenant: TenantId) -> Result<usi
         }
         ControlFlow::Continue(())
     })?;
+    seen.is_partition = tenant.is_partition();
     seen.sums.has_log = open_head(rows, tenant)?.is_some();
     // Rows are erased, and loaded from a backup, in steps.
     Ok(if seen.figures.is_erased {
@@ -268,10 +270,15 @@ impl Seen {
             false => self.subscriptions.remove(&of),
         };
         let subscriptions = subscriptions.unwrap_or_default();
-        assert_eq!(
-            subscriptions, session.subscriptions,
-            "subscriptions of a session"
-        );
+        // While an integration is deleted, a late message makes its queue in a partition again, without members.
+        let may_be_late =
+            self.is_partition && is_shared_queue_name(client) && integration_of(client).is_some();
+        if !(may_be_late && session.subscriptions == 0) {
+            assert_eq!(
+                subscriptions, session.subscriptions,
+                "subscriptions of a session"
+            );
+        }
         assert!(session.sent_below <= session.next);
         let shares = self.shares.get(&of).copied().unwrap_or_default();
         assert_eq!(shares, session.shares, "shared ones among them");
