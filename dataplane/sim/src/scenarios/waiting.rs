@@ -191,14 +191,11 @@ fn a_message_for_a_full_disk_is_not_refused_and_is_stored_when_it_comes_again() 
         let (waiting, refusing) = (nodes.new_tenant(V5)?, nodes.new_tenant(V5)?);
         configure(waiting, &[], &[])?;
         let mut sensor = waiting.connect(0, "sensor").await?;
+        let mut other = refusing.connect(0, "sensor").await?;
         let (disk, message) = (&nodes.world.nodes[0].disk, device::retained("t", 1)?);
         disk.fill(100_000);
         sleep(Duration::from_secs(5)).await;
-        let refused = refusing
-            .connect(0, "sensor")
-            .await?
-            .publish(message.clone())
-            .await;
+        let refused = other.publish(message.clone()).await;
         assert!(
             matches!(refused, Err(Failure::Stopped(Stop::Refused(_)))),
             "{refused:?}"

@@ -230,4 +230,5 @@ async fn the_queued_messages_that_are_counted_are_those_that_the_real_change_dro
         connected.push(reader);
     }
     until(|| denied(&harness) == 3 * EACH as u64).await;
+    drop(connected);
 }
