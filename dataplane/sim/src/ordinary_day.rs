@@ -150,6 +150,8 @@ async fn live(world: &World, mut rng: Rng) -> Result<u64, Failure> {
         .check_states(&ledger)
         .await?;
 
+    // The last readings may have filled the tenant again.
+    day.drain().await;
     // The writer was checked when the message was acknowledged.
     new.send_readings(2).await?;
     tenant.set_policy(only_connect()?)?;
