@@ -21,8 +21,17 @@ pub struct LogEvent {
     pub type_name: &'static str,
     /// The client that it is about, if there is one.
     pub client_id: Option<String>,
-    /// The whole event as JSON. It has the same `id` each time that it is read.
-    pub json: String,
+    tenant: TenantId,
+    at_ms: u64,
+    content: Content,
+}
+
+/// Most events have no reader, so they become JSON only on demand.
+#[derive(Debug, Clone, PartialEq, Eq)]
+enum Content {
+    Event(Event),
+    Stored(Map<String, Value>),
+    Dropped(Dropped),
 }
 
 /// Who reads the event logs of tenants, each reader with a cursor of its own.
@@ -62,7 +71,7 @@ struct Numbered<Data> {
     sequence: u64,
 }
 
-#[derive(Serialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Serialize)]
 struct Dropped {
     #[serde(skip_serializing_if = "Option::is_none")]
     count: Option<u64>,
@@ -71,9 +80,15 @@ struct Dropped {
 impl LogEvent {
     /// The event with this sequence number and date.
     #[must_use]
-    pub fn new(tenant: TenantId, sequence: u64, at_ms: u64, event: &Event) -> Self {
-        let about = (event.type_name(), event.client_id());
-        Self::numbered(tenant, sequence, at_ms, about, event)
+    pub fn new(tenant: TenantId, sequence: u64, at_ms: u64, event: Event) -> Self {
+        Self {
+            cursor: EventCursor::after(sequence),
+            type_name: event.type_name(),
+            client_id: event.client_id().map(str::to_owned),
+            tenant,
+            at_ms,
+            content: Content::Event(event),
+        }
     }
 
     /// The same for an event that was stored as its type and its [`Event::data`]. `None`: this version does not know it.
@@ -85,56 +100,49 @@ impl LogEvent {
         type_name: &str,
         data: &str,
     ) -> Option<Self> {
-        let type_name = EVENT_TYPES.into_iter().find(|known| *known == type_name)?;
-        let data: Map<String, Value> = serde_json::from_str(data).ok()?;
-        Some(Self::numbered(
+        Some(Self {
+            cursor: EventCursor::after(sequence),
+            type_name: EVENT_TYPES.into_iter().find(|known| *known == type_name)?,
+            client_id: None,
             tenant,
-            sequence,
             at_ms,
-            (type_name, None),
-            data,
-        ))
+            content: Content::Stored(serde_json::from_str(data).ok()?),
+        })
     }
 
     /// Stands for the events before `until` that have left the log. `count` is `None` if their number is not known.
     #[must_use]
     pub fn dropped(tenant: TenantId, until: EventCursor, at_ms: u64, count: Option<u64>) -> Self {
-        let type_name = Event::EventsDropped { count: 0 }.type_name();
-        let envelope = Envelope {
-            tenant,
-            id: &format!("log-{}-dropped", until.last_sequence()),
-            type_name,
-            at_ms,
-            subject: None,
-        };
         Self {
             cursor: until,
-            type_name,
+            type_name: Event::EventsDropped { count: 0 }.type_name(),
             client_id: None,
-            json: envelope.encode(&Dropped { count }),
+            tenant,
+            at_ms,
+            content: Content::Dropped(Dropped { count }),
         }
     }
 
-    fn numbered(
-        tenant: TenantId,
-        sequence: u64,
-        at_ms: u64,
-        (type_name, subject): (&'static str, Option<&str>),
-        data: impl Serialize,
-    ) -> Self {
-        let envelope = Envelope {
-            tenant,
-            id: &format!("log-{sequence}"),
-            type_name,
-            at_ms,
-            subject,
-        };
-        Self {
-            cursor: EventCursor::after(sequence),
-            type_name,
-            client_id: subject.map(str::to_owned),
-            json: envelope.encode(&Numbered { data, sequence }),
+    /// The whole event as JSON. It has the same `id` each time that it is read.
+    #[must_use]
+    pub fn json(&self) -> String {
+        let sequence = self.cursor.last_sequence();
+        match &self.content {
+            Content::Event(data) => self.encode("", &Numbered { data, sequence }),
+            Content::Stored(data) => self.encode("", &Numbered { data, sequence }),
+            Content::Dropped(data) => self.encode("-dropped", data),
         }
+    }
+
+    fn encode(&self, id_suffix: &str, data: &impl Serialize) -> String {
+        let envelope = Envelope {
+            tenant: self.tenant,
+            id: &format!("log-{}{id_suffix}", self.cursor.last_sequence()),
+            type_name: self.type_name,
+            at_ms: self.at_ms,
+            subject: self.client_id.as_deref(),
+        };
+        envelope.encode(data)
     }
 }
 
@@ -147,7 +155,7 @@ mod tests {
     const TENANT: TenantId = TenantId::from_bytes([1; 16]);
 
     fn parsed(event: &LogEvent) -> Value {
-        serde_json::from_str(&event.json).unwrap()
+        serde_json::from_str(&event.json()).unwrap()
     }
 
     #[test]
@@ -161,7 +169,7 @@ mod tests {
             "type": "tessera.session.ended.v1", "time": "1970-01-01T00:00:01Z", "subject": "s7",
             "datacontenttype": "application/json", "data": {"client_id": "s7", "reason": "expired", "sequence": 42},
         });
-        assert_eq!(parsed(&LogEvent::new(TENANT, 42, 1_000, &ended)), golden);
+        assert_eq!(parsed(&LogEvent::new(TENANT, 42, 1_000, ended)), golden);
         for (count, data) in [(Some(7), json!({"count": 7})), (None, json!({}))] {
             let dropped = parsed(&LogEvent::dropped(
                 TENANT,
@@ -190,7 +198,7 @@ mod tests {
         let stored = LogEvent::of_data(TENANT, 42, 1_000, event.type_name(), &event.data());
         assert_eq!(
             parsed(&stored.unwrap()),
-            parsed(&LogEvent::new(TENANT, 42, 1_000, &event))
+            parsed(&LogEvent::new(TENANT, 42, 1_000, event))
         );
         assert_eq!(
             LogEvent::of_data(TENANT, 42, 1_000, "tessera.newer.v1", "{}"),

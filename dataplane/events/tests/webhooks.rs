@@ -237,8 +237,8 @@ async fn a_batch_from_the_log_has_the_wanted_events_and_the_same_id_until_it_is_
     let deliver = |events: &[LogEvent]| webhooks.deliver(tenant(1), webhook, events.to_vec());
     let batch = [
         LogEvent::dropped(tenant(1), EventCursor::after(4), 0, Some(4)),
-        LogEvent::new(tenant(1), 5, 0, &dropped(5)),
-        LogEvent::new(tenant(1), 6, 0, &Event::MessagesReceived { count: 6 }),
+        LogEvent::new(tenant(1), 5, 0, dropped(5)),
+        LogEvent::new(tenant(1), 6, 0, Event::MessagesReceived { count: 6 }),
     ];
     assert_eq!(deliver(&batch[2..]).await, Ok(()));
     let mut ids = Vec::new();
@@ -310,7 +310,7 @@ async fn a_long_body_does_not_undo_a_success() {
         "p".into(),
         CancellationToken::new(),
     );
-    let batch = vec![LogEvent::new(tenant(1), 5, 0, &dropped(5))];
+    let batch = vec![LogEvent::new(tenant(1), 5, 0, dropped(5))];
     let delivered = webhooks.deliver(tenant(1), ObjectId::from_bytes([1; 16]), batch);
     assert_eq!(delivered.await, Ok(()));
 }
@@ -386,9 +386,9 @@ async fn the_single_format_takes_one_wanted_event_from_the_log_at_a_time() {
     let (mut server, webhooks) = receiver(vec![status(204), status(500)], single_with_token).await;
     let log = [
         LogEvent::dropped(tenant(1), EventCursor::after(4), 0, Some(4)),
-        LogEvent::new(tenant(1), 5, 0, &Event::MessagesReceived { count: 5 }),
-        LogEvent::new(tenant(1), 6, 0, &dropped(6)),
-        LogEvent::new(tenant(1), 7, 0, &dropped(7)),
+        LogEvent::new(tenant(1), 5, 0, Event::MessagesReceived { count: 5 }),
+        LogEvent::new(tenant(1), 6, 0, dropped(6)),
+        LogEvent::new(tenant(1), 7, 0, dropped(7)),
     ];
     assert_eq!(webhooks.batch_end(tenant(1), WEBHOOK, &log), Some(2));
     for expected in [Err(RETRY_PAUSE), Ok(())] {
@@ -414,7 +414,7 @@ async fn a_receiver_gets_nothing_during_the_pause_that_it_asks_for_and_loses_not
             webhooks.deliver(
                 tenant(1),
                 WEBHOOK,
-                vec![LogEvent::new(tenant(1), 5, 0, &dropped(5))],
+                vec![LogEvent::new(tenant(1), 5, 0, dropped(5))],
             )
         };
         assert!(deliver().await.is_err());
@@ -449,7 +449,7 @@ async fn an_accepted_test_ends_the_pause_after_410() {
         webhooks.deliver(
             tenant(1),
             WEBHOOK,
-            vec![LogEvent::new(tenant(1), 5, 0, &dropped(5))],
+            vec![LogEvent::new(tenant(1), 5, 0, dropped(5))],
         )
     };
     assert!(deliver().await.is_err() && deliver().await.is_err());

@@ -92,7 +92,10 @@ impl EventRequests<'_> {
             limit: query.limit as usize,
         };
         let found = self.frontend.events(self.tenant, query).await?;
-        let listed = |LogEvent { cursor, json, .. }| ListedEvent { cursor, json };
+        let listed = |event: LogEvent| ListedEvent {
+            cursor: event.cursor,
+            json: event.json(),
+        };
         let page = EventPage {
             events: found
                 .dropped

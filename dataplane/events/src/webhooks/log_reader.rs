@@ -86,7 +86,8 @@ impl Webhooks {
         if histories.is_paused(key, webhook) {
             return Err(PAUSE_CHECK);
         }
-        let events: Vec<_> = events.iter().map(|event| event.json.as_str()).collect();
+        let events: Vec<_> = events.iter().map(LogEvent::json).collect();
+        let events: Vec<_> = events.iter().map(String::as_str).collect();
         let request = Request::new(id.clone(), webhook.format, &events);
         if self.0.attempt(key, webhook, &request).await.error.is_some() {
             return Err(histories.with(key, History::next_log_pause));

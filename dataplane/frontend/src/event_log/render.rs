@@ -74,7 +74,7 @@ impl Renderer {
                 tenant,
                 sequence,
                 date_ms,
-                &event_of(client, event),
+                event_of(client, event),
             )),
             EventContent::Note(note) => {
                 LogEvent::of_data(tenant, sequence, date_ms, &note.type_name, &note.data)

@@ -207,7 +207,7 @@ impl Batch<'_> {
         let message = Message {
             qos: Qos::AtLeastOnce,
             expiry_seconds: expiry_max.and_then(|seconds| seconds.try_into().ok()),
-            ..Message::new(topic, event.json.clone())
+            ..Message::new(topic, event.json())
         };
         Publication {
             expires_at: expiry_of(&message, self.state.clock.now()),

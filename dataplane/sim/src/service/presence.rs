@@ -124,7 +124,7 @@ async fn read_log(frontend: &Frontend, tenant: Tenant) -> Result<Vec<String>, Lo
             page.dropped
                 .into_iter()
                 .chain(page.events)
-                .map(|event| event.json),
+                .map(|event| event.json()),
         );
         from = page.has_more.then_some(page.next);
     }

@@ -190,7 +190,14 @@ fn connect(
         append(&mut log, attach.client, begun)?;
     }
     log.finish()?;
-    update_online_row(change, attach.client)?;
+    if !is_found_otherwise(change, attach.client)? {
+        change.put(
+            Row::Online {
+                client: attach.client,
+            },
+            &[],
+        )?;
+    }
     let reply = Box::new(reply);
     Ok(Reply::Logged { connection, reply })
 }
@@ -384,7 +391,7 @@ fn log_of<'c, 'a>(
 /// After a crash, the scan finds the clients of a cluster by their registrations, and those of a single node by
 /// [`Row::Online`]. A stored session or a will keeps that row, and so must a logged connection that has neither.
 fn update_online_row(change: &mut Change<'_>, client: &[u8]) -> Result<(), RowError> {
-    if registration::number(change, client)?.is_some() || change.session(client)?.is_some() {
+    if is_found_otherwise(change, client)? {
         return Ok(());
     }
     let tenant = change.tenant();
@@ -393,4 +400,8 @@ fn update_online_row(change: &mut Change<'_>, client: &[u8]) -> Result<(), RowEr
         true => change.put(Row::Online { client }, &[]),
         false => change.delete(Row::Online { client }),
     }
+}
+
+fn is_found_otherwise(change: &Change<'_>, client: &[u8]) -> Result<bool, RowError> {
+    Ok(registration::number(change, client)?.is_some() || change.session(client)?.is_some())
 }
