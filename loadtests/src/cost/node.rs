@@ -40,16 +40,17 @@ pub(super) struct Counter {
 }
 
 impl CountedNode {
-    /// Lets `tessera dev` create a node, a tenant without limits and one with all of them. Then the same node starts in
+    /// Lets `tessera dev` create a node, and a tenant of each kind that the paths use. Then the same node starts in
     /// valgrind, without control plane.
     pub(super) async fn start(program: &Path, folder: &Path) -> anyhow::Result<Self> {
-        let mut installation = Tessera::new(Source::Program(program.to_owned()), folder, 2);
+        let mut installation = Tessera::new(Source::Program(program.to_owned()), folder, 3);
         let created = installation.start(Transport::Tcp).await;
+        let unlogged = installation.switch_event_log_off(1).await;
         let limited = installation.limit_last_tenant().await;
         let data = installation.data_folder();
         installation.end().await?;
         let mut broker = created?;
-        limited?;
+        unlogged.and(limited)?;
 
         let [mqtt, admin, nobody] = free_ports()?;
         let mut arguments = valgrind(folder);

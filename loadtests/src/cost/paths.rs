@@ -46,29 +46,37 @@ pub(super) struct Messages {
 }
 
 #[derive(Debug, Clone, Copy)]
+enum TenantKind {
+    /// It has no limits, and the default settings.
+    Default,
+    WithoutEventLog,
+    /// It has every limit, and reaches none.
+    Limited,
+}
+
+#[derive(Debug, Clone, Copy)]
 pub(super) struct Path {
     /// Its name in the file with bounds.
     pub(super) name: &'static str,
     work: Work,
     /// How often it is done for one count.
     times: usize,
-    /// The tenant has every limit, and reaches none. Otherwise it has none.
-    is_limited: bool,
+    tenant: TenantKind,
     /// Its counts are steady enough for bounds. Otherwise it is only counted on request.
     pub(super) has_bounds: bool,
 }
 
-pub(super) const PATHS: [Path; 11] = [
+pub(super) const PATHS: [Path; 12] = [
     QOS_0,
     QOS_1,
     Path {
         name: "qos-0-limited",
-        is_limited: true,
+        tenant: TenantKind::Limited,
         ..QOS_0
     },
     Path {
         name: "qos-1-limited",
-        is_limited: true,
+        tenant: TenantKind::Limited,
         ..QOS_1
     },
     Path::of_messages("fan-out", Qos::AtMostOnce, (100, Session::Clean), 10),
@@ -79,12 +87,11 @@ pub(super) const PATHS: [Path; 11] = [
         (100, Session::Stored),
         1,
     ),
+    CONNECT,
     Path {
-        name: "connect",
-        work: Work::Connections,
-        times: 200,
-        is_limited: false,
-        has_bounds: true,
+        name: "connect-without-log",
+        tenant: TenantKind::WithoutEventLog,
+        ..CONNECT
     },
     // The row of `compare` with half its publishers: the members become busy, and yet no message waits a second for its
     // PUBACK in valgrind. Then the node would begin to copy them.
@@ -100,7 +107,7 @@ pub(super) const PATHS: [Path; 11] = [
             burst: 8,
         }),
         times: 6 * 250 * 8,
-        is_limited: false,
+        tenant: TenantKind::Default,
         has_bounds: true,
     },
     Path {
@@ -108,7 +115,7 @@ pub(super) const PATHS: [Path; 11] = [
         work: Work::Subscriptions,
         // All counts together must stay within the 10,000 subscriptions that a client may have.
         times: 16 * FILTERS_PER_PACKET,
-        is_limited: false,
+        tenant: TenantKind::Default,
         has_bounds: true,
     },
     Path {
@@ -123,11 +130,18 @@ pub(super) const PATHS: [Path; 11] = [
             burst: 1,
         }),
         times: 100,
-        is_limited: false,
+        tenant: TenantKind::Default,
         // Timing decides which writes share a commit, and whether a checkpoint falls into a count.
         has_bounds: false,
     },
 ];
+const CONNECT: Path = Path {
+    name: "connect",
+    work: Work::Connections,
+    times: 200,
+    tenant: TenantKind::Default,
+    has_bounds: true,
+};
 const QOS_0: Path = Path::of_messages("qos-0", Qos::AtMostOnce, (1, Session::Clean), 400);
 const QOS_1: Path = Path::of_messages("qos-1", Qos::AtLeastOnce, (1, Session::Clean), 200);
 
@@ -150,7 +164,7 @@ impl Path {
                 burst: BURST,
             }),
             times: bursts * BURST,
-            is_limited: false,
+            tenant: TenantKind::Default,
             has_bounds: true,
         }
     }
@@ -162,10 +176,14 @@ impl Path {
         counter: &mut Counter,
         samples: usize,
     ) -> anyhow::Result<Vec<Counts>> {
-        let mut run = match self.is_limited {
-            true => self.prepare(&broker.neighbour())?,
-            false => self.prepare(broker)?,
+        let login = match self.tenant {
+            TenantKind::Default => broker.login.as_ref(),
+            TenantKind::WithoutEventLog => broker.others.first(),
+            TenantKind::Limited => broker.others.last(),
         };
+        let mut broker = broker.clone();
+        broker.login = login.cloned();
+        let mut run = self.prepare(&broker)?;
         // Afterwards the node does nothing for the first time.
         run()?;
         counter.take()?;

@@ -9,7 +9,9 @@ use anyhow::{Context as _, bail, ensure};
 use rustix::process::Signal;
 use serde::Deserialize;
 use tessera_sdk::rest::{Client, RetryPolicy, Wait};
-use tessera_sdk::types::{NewCredential, NewOverride, OverridesPut, TenantDefinition};
+use tessera_sdk::types::{
+    NewCredential, NewOverride, OverridesPut, TenantChange, TenantDefinition,
+};
 use tessera_tenancy::{LIMITS, LimitRow};
 use tokio::time::sleep;
 
@@ -146,6 +148,18 @@ impl Tessera {
         if let Some(installation) = self.cluster.take() {
             installation.end().await?;
         }
+        Ok(())
+    }
+
+    /// Switches off the event log of the tenant with this index.
+    pub(crate) async fn switch_event_log_off(&self, index: usize) -> anyhow::Result<()> {
+        let Tenants { api, tenants } = self.tenants.as_ref().context("Tessera is not started")?;
+        let slug = &tenants.get(index).context("there is no such tenant")?.slug;
+        let patch: TenantChange = serde_json::from_str(r#"{"settings": {"event_log": "off"}}"#)?;
+        api.api()
+            .patch_tenant(slug, &patch)
+            .wait(Wait::Applied)
+            .await?;
         Ok(())
     }
 
