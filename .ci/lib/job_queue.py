@@ -70,9 +70,11 @@ class Queue:
         """Returns a result for each job, also for those that were announced, and those that could not start."""
         try:
             while self._waiting or self._running:
+                load = self._measure()
+                self._excuse_displaced(load)
                 self._collect()
                 self._fail_those_that_cannot_start()
-                self._start_next()
+                self._start_next(load)
                 self._break_silence()
                 time.sleep(LOOK_EVERY_SECONDS)
         finally:
@@ -96,8 +98,14 @@ class Queue:
                 self._waiting.remove(job)
                 self._add(Result(job, f"not run, because it needs {failed[0]}"))
 
-    def _start_next(self) -> None:
-        load = self._measure()
+    def _excuse_displaced(self, load: CpuTimes | None) -> None:
+        """While normal jobs take all cores, the silence of a job that only computes is no sign that it hangs."""
+        if load is not None and not load.has_room(only_computes=False):
+            for running in self._running:
+                if running.job.only_computes:
+                    running.last_output_at = time.monotonic()
+
+    def _start_next(self, load: CpuTimes | None) -> None:
         passed = {name for name, result in self._results.items() if not result.failure}
         ready = [job for job in self._waiting if passed.issuperset(job.needs)]
         ready.sort(key=lambda job: not job.is_long)

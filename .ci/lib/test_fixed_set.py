@@ -74,6 +74,14 @@ class FixedSetTest(unittest.TestCase):
         self.assertIn("running: silent", lines[0])
         self.assertTrue(any(line.endswith("FAILED, no output for 1 s") for line in lines))
 
+    def test_a_job_that_gets_no_cpu_time_may_be_silent(self) -> None:
+        displaced = Job("test a", ("sh", "-c", f"sleep 2; echo '{PASSED}'"), only_computes=True)
+        with (
+            mock.patch.multiple(job_queue, MEASURE_SECONDS=0, HANGS_AFTER_SECONDS=1),
+            mock.patch.object(CpuTimes, "has_room", return_value=False),
+        ):
+            self.assertTrue(run(displaced)[0])
+
     def test_each_stage_of_the_script_has_jobs_with_all_that_they_need(self) -> None:
         (stages,) = re.findall(r"^fixed=\((.*)\)$", (ROOT / ".ci/run").read_text(), re.MULTILINE)
         self.assertEqual(set(stages.split()), {"tests", *(job.name for job in fixed_set.STAGES)})
