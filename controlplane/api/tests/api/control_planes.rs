@@ -47,6 +47,11 @@ pub(crate) async fn work_as_one(planes: &[Rig; 2]) {
         AnsweringNode::start_between(second, first, 8, member(8, seen)).await,
     ];
     for rig in planes {
+        // A request to one node may take long, so it comes first: it opens the connections to the database.
+        for node in [7, 8] {
+            be_live(rig, node, Some(ClusterLevel::LATEST)).await;
+            a_whole_chunk_goes_there_and_back(rig, &acme.id, node).await;
+        }
         for node in [7, 8] {
             be_live(rig, node, Some(ClusterLevel::LATEST)).await;
         }
@@ -57,7 +62,6 @@ pub(crate) async fn work_as_one(planes: &[Rig; 2]) {
             let path = format!("/v1/tenants/acme/clients/at-{node}/connection");
             rig.delete(&path).expect(204).await;
             assert_eq!(disconnects.try_recv(), Ok(node));
-            a_whole_chunk_goes_there_and_back(rig, &acme.id, node).await;
         }
         rig.delete("/v1/platform/cluster/key").expect(204).await;
         let foreign = rig.call(Method::GET, "/v1/tenants/other").by(&acme.admin);
