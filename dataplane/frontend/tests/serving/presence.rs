@@ -218,12 +218,8 @@ async fn the_log_follows_its_setting_and_its_limits() {
         .events(acme, all_from(EventCursor::START))
         .await
         .unwrap();
-    assert!(
-        page.dropped
-            .unwrap()
-            .json()
-            .contains(r#""data":{"count":3}"#)
-    );
+    let dropped = page.dropped.unwrap().json();
+    assert!(dropped.contains(r#""data":{"count":3}"#));
     let types: Vec<_> = page.events.iter().map(|event| event.type_name).collect();
     assert_eq!(types, [DISCONNECTED, CONNECTED, DISCONNECTED]);
     let only = EventQuery {
