@@ -91,7 +91,7 @@ func TestAccQuotasAndSettings(t *testing.T) {
 		{Config: second, Check: all(isSecond, i.has(i.path(), `"plan":"pro"`))},
 		{PreConfig: func() { override(); reset() }, Config: second, Check: isSecond},
 		{Config: config("pro", "{ no_such_limit = 1 }", "drop_newest"), ExpectError: message("validation_failed")},
-		{Config: i.tenant(`plan = "pro"`), Check: i.has(i.path(), `"queue_overflow":"drop_oldest"`)},
+		{Config: i.tenant(`plan = "pro"`), Check: i.omits(i.path(), `"queue_overflow"`)},
 		{
 			Config: i.tenant(`plan = "pro"`) + sources,
 			Check: all(
