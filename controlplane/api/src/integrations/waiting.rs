@@ -6,7 +6,7 @@ use tessera_api_types::ErrorCode;
 use tessera_api_types::worker::TEST_SECONDS_MAX;
 use tessera_store::{StoreError, View};
 use tessera_tenancy::{ObjectId, TenantId, TenantStatus};
-use tokio::time::{sleep, timeout};
+use tokio::time::{Instant, sleep, timeout};
 
 use super::opened::Opened;
 use super::quotes::TestOutcome;
@@ -19,7 +19,9 @@ use crate::random::random_bytes;
 const SUBSCRIPTION_LIMIT: Duration = Duration::from_secs(8);
 /// The test itself, and the polls that fetch it and bring its result.
 const TEST_LIMIT: Duration = Duration::from_secs(TEST_SECONDS_MAX + 4);
-const LOOK_EVERY: Duration = Duration::from_millis(150);
+/// The pause between two looks grows with the wait, because a node usually answers within some milliseconds.
+const PAUSE_MIN: Duration = Duration::from_millis(15);
+const PAUSE_MAX: Duration = Duration::from_millis(150);
 
 /// How the wait for the subscriptions of an integration has ended.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -117,6 +119,7 @@ async fn until_found<T, F>(app: &App, limit: Duration, look: impl Fn() -> F) -> 
 where
     F: Future<Output = Result<Option<T>, StoreError>>,
 {
+    let began = Instant::now();
     let looking = async {
         loop {
             let turn = app.integration_waits.acquire().await;
@@ -126,7 +129,7 @@ where
                 Err(error) => tracing::debug!(%error, "the reports of workers cannot be read"),
             }
             drop(turn);
-            sleep(LOOK_EVERY).await;
+            sleep((began.elapsed() / 4).clamp(PAUSE_MIN, PAUSE_MAX)).await;
         }
     };
     app.stopping
