@@ -10,7 +10,7 @@ use crate::integrations::IntegrationRow;
 use crate::store::Tx;
 
 /// A failed attempt is repeated after as many seconds as the integration has been waiting, but no sooner than this.
-const RETRY_SECONDS_MIN: f64 = 0.5;
+const RETRY_SECONDS_MIN: f64 = 0.05;
 /// And no later than this.
 const RETRY_SECONDS_MAX: f64 = 10.0;
 

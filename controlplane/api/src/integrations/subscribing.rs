@@ -34,9 +34,11 @@ const CLAIM_FOR: Duration = ONE_NODE_LIMIT.saturating_add(WAIT_LIMIT);
 /// Runs until it is dropped.
 pub(crate) async fn run(app: Arc<App>) {
     let (outage, mut head) = (Outage::after(FAILURES_TOLERATED), app.hub.watch_head());
-    let mut attempts = JoinSet::new();
+    let (mut attempts, mut idle) = (JoinSet::new(), CLAIM_EVERY);
     loop {
-        while attempts.try_join_next().is_some() {}
+        while attempts.try_join_next().is_some() {
+            idle = PAUSE_MIN;
+        }
         let claimed = claim(&app, AT_ONCE as usize - attempts.len()).await;
         app.note_attempt(&outage, "subscribing integrations", &claimed);
         for row in claimed.unwrap_or_default() {
@@ -45,8 +47,9 @@ pub(crate) async fn run(app: Arc<App>) {
         tokio::select! {
             // New filters always come with a change of the integration's credential.
             Ok(()) = head.changed() => {}
-            Some(_) = attempts.join_next() => {}
-            () = sleep(CLAIM_EVERY) => {}
+            // One that has failed is soon due again, and a request may wait for it.
+            Some(_) = attempts.join_next() => idle = PAUSE_MIN,
+            () = sleep(idle) => idle = CLAIM_EVERY.min(2 * idle),
         }
         sleep(PAUSE_MIN).await;
     }
