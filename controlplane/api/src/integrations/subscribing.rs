@@ -20,6 +20,7 @@ use crate::app::{App, FAILURES_TOLERATED};
 use crate::error::ApiError;
 use crate::nodes::node_requests::ONE_NODE_LIMIT;
 use crate::restoring::{refuse_while_converting, refuse_while_restoring};
+use crate::templates::rollout;
 use crate::time_limits::WAIT_LIMIT;
 
 /// Integrations that are subscribed at the same time.
@@ -34,10 +35,10 @@ const CLAIM_FOR: Duration = ONE_NODE_LIMIT.saturating_add(WAIT_LIMIT);
 /// Runs until it is dropped.
 pub(crate) async fn run(app: Arc<App>) {
     let (outage, mut head) = (Outage::after(FAILURES_TOLERATED), app.hub.watch_head());
-    let (mut attempts, mut idle) = (JoinSet::new(), CLAIM_EVERY);
+    let (mut attempts, mut next_claim_in) = (JoinSet::new(), CLAIM_EVERY);
     loop {
         while attempts.try_join_next().is_some() {
-            idle = PAUSE_MIN;
+            next_claim_in = PAUSE_MIN;
         }
         let claimed = claim(&app, AT_ONCE as usize - attempts.len()).await;
         app.note_attempt(&outage, "subscribing integrations", &claimed);
@@ -47,9 +48,9 @@ pub(crate) async fn run(app: Arc<App>) {
         tokio::select! {
             // New filters always come with a change of the integration's credential.
             Ok(()) = head.changed() => {}
-            // One that has failed is soon due again, and a request may wait for it.
-            Some(_) = attempts.join_next() => idle = PAUSE_MIN,
-            () = sleep(idle) => idle = CLAIM_EVERY.min(2 * idle),
+            // An attempt that has failed is soon due again, and a request may wait for it.
+            Some(_) = attempts.join_next() => next_claim_in = PAUSE_MIN,
+            () = sleep(next_claim_in) => next_claim_in = CLAIM_EVERY.min(2 * next_claim_in),
         }
         sleep(PAUSE_MIN).await;
     }
@@ -131,10 +132,12 @@ async fn subscribe(app: &App, integration: &Opened) -> Result<(), ApiError> {
     // A conversion may have exported the data without the subscriptions.
     refuse_while_converting(&mut tx, tenant.id).await?;
     tx.note_subscribed(row).await?;
-    if row.template.is_some() && !has_unsubscribed_copies(&mut tx, tenant.id).await? {
-        tx.end_template_wait(&tenant).await?;
+    if row.template.is_none() || has_unsubscribed_copies(&mut tx, tenant.id).await? {
+        return Ok(tx.commit().await?);
     }
-    Ok(tx.commit().await?)
+    tx.end_template_wait(&tenant).await?;
+    tx.commit().await?;
+    Ok(Box::pin(rollout::finish(app, tenant.id)).await?)
 }
 
 async fn ask_node(app: &App, integration: &Opened) -> Result<(), ApiError> {

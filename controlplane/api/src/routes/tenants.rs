@@ -42,7 +42,6 @@ use crate::routing::resource::{Resource, text_schema};
 use crate::shape;
 use crate::templates::attaching;
 use crate::templates::awaited_copies::AwaitedCopies;
-use crate::templates::copying::Devices;
 use crate::templates::forced::{ForceParams, ForcedWrite};
 use crate::templates::managed::refuse_managed_settings;
 use crate::tenants::suspension::refuse_suspended_tenant;
@@ -181,14 +180,7 @@ async fn patch_tenant(
                 };
                 let mut row = tx.update_tenant(&old, &update).await?;
                 if let Some(template) = template {
-                    row = attaching::attach(
-                        &app,
-                        tx,
-                        &row,
-                        template.as_ref(),
-                        (backlogs, Devices::Possible),
-                    )
-                    .await?;
+                    row = attaching::attach(&app, tx, &row, template.as_ref(), backlogs).await?;
                     refuse_managed_settings(&row, &patch)?;
                     noted.note(&row);
                 }

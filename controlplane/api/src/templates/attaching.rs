@@ -5,7 +5,7 @@ use tessera_domain::Violation;
 use tessera_store::{StoreError, TemplateRow, TenantRow, Tx, View};
 use tessera_tenancy::OrganizationId;
 
-use super::copying::{self, Devices};
+use super::copying;
 use super::forced::Backlogs;
 use crate::access::caller::Caller;
 use crate::app::App;
@@ -63,9 +63,9 @@ pub(crate) async fn attach(
     tx: &mut Tx,
     tenant: &TenantRow,
     template: Option<&TemplateRow>,
-    terms: (Backlogs, Devices),
+    backlogs: Backlogs,
 ) -> Result<TenantRow, ApiError> {
-    Box::pin(copying::apply(app, tx, tenant, template, terms)).await?;
+    Box::pin(copying::apply(app, tx, tenant, template, backlogs)).await?;
     let row = tx.lock_tenant(tenant.id).await?;
     Ok(row.ok_or(StoreError::Corrupt("tenant that this transaction wrote"))?)
 }

@@ -30,15 +30,6 @@ struct IntegrationPlan {
     writes: Vec<(Wanted, Option<Opened>)>,
 }
 
-/// Whether devices may be connected to a tenant, or have a login for it.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(crate) enum Devices {
-    /// The transaction has created the tenant.
-    NoneYet,
-    /// The transaction has the view of the tenant.
-    Possible,
-}
-
 /// How much of its template a tenant has got.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Copied {
@@ -47,13 +38,13 @@ pub(crate) enum Copied {
     Integrations,
 }
 
-/// Gives a locked tenant this template, or none. After an error, the caller must roll back.
+/// Gives a locked tenant this template, or none. The transaction has its view. After an error, the caller must roll back.
 pub(crate) async fn apply(
     app: &App,
     tx: &mut Tx,
     tenant: &TenantRow,
     template: Option<&TemplateRow>,
-    (backlogs, devices): (Backlogs, Devices),
+    backlogs: Backlogs,
 ) -> Result<Copied, ApiError> {
     let nothing = Contents::default();
     let contents = template.map_or(&nothing, |row| &row.contents);
@@ -76,7 +67,7 @@ pub(crate) async fn apply(
     write_integrations(app, tx, tenant.id, integrations).await?;
     tx.set_tenant_template(tenant.id, template).await?;
     let mut copied = Copied::All;
-    if devices == Devices::Possible && must_wait(tx, tenant.id).await? {
+    if must_wait(tx, tenant.id).await? {
         // The rest is tried, so that a tenant which cannot take it stays as it was.
         let savepoint = tx.savepoint().await?;
         let tried = write_objects(tx, tenant.id, &objects).await;

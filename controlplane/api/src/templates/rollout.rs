@@ -6,8 +6,9 @@
 use serde_json::json;
 use tessera_api_types::ErrorCode;
 use tessera_store::{StoreError, TemplateRow, TenantRow, Tx, View};
+use tessera_tenancy::TenantId;
 
-use super::copying::{self, Copied, Devices};
+use super::copying::{self, Copied};
 use super::forced::Backlogs;
 use crate::app::App;
 use crate::error::ApiError;
@@ -25,20 +26,38 @@ pub(crate) async fn step(tx: &mut Tx, app: &App) -> Result<bool, StoreError> {
     let Some(tenant) = tx.lock_outdated_tenant(organization).await? else {
         return Ok(true);
     };
-    // The tenant may have left its template since it was chosen.
+    // The tenant may have left its organization since it was chosen.
+    if tenant.organization == Some(organization) {
+        take_turn(app, tx, &tenant).await?;
+    }
+    Ok(true)
+}
+
+/// Gives a tenant the part of its template that has waited for nodes. The job would do the same, but a request may wait for it.
+pub(crate) async fn finish(app: &App, tenant: TenantId) -> Result<(), StoreError> {
+    let mut tx = app.store.begin_in_background().await?;
+    if let Some(tenant) = tx.lock_tenant(tenant).await?
+        && tx.has_part_of_template(tenant.id).await?
+    {
+        take_turn(app, &mut tx, &tenant).await?;
+    }
+    tx.commit().await
+}
+
+/// The tenant is locked.
+async fn take_turn(app: &App, tx: &mut Tx, tenant: &TenantRow) -> Result<(), StoreError> {
     let template = match (tenant.organization, &tenant.template) {
-        (Some(owner), Some(had)) if owner == organization => tx.template(owner, &had.name).await?,
+        (Some(owner), Some(had)) => tx.template(owner, &had.name).await?,
         _ => None,
     };
     let Some(template) = template else {
-        return Ok(true);
+        return Ok(());
     };
     tx.set_view(View::Tenant(tenant.id)).await?;
-    match refuse_while_restoring_logins(tx, &tenant).await {
-        Ok(()) => try_tenant(app, tx, &tenant, &template).await.map(drop)?,
-        Err(error) => note_failure(tx, &tenant, &template, &error).await?,
+    match refuse_while_restoring_logins(tx, tenant).await {
+        Ok(()) => try_tenant(app, tx, tenant, &template).await.map(drop),
+        Err(error) => note_failure(tx, tenant, &template, &error).await,
     }
-    Ok(true)
 }
 
 /// Gives a locked tenant the present revision of its template. If that fails, it stays as it was. Returns whether it worked.
@@ -49,8 +68,15 @@ pub(super) async fn try_tenant(
     template: &TemplateRow,
 ) -> Result<bool, StoreError> {
     let savepoint = tx.savepoint().await?;
-    let terms = (Backlogs::MayDiscard, Devices::Possible);
-    match Box::pin(copying::apply(app, tx, tenant, Some(template), terms)).await {
+    match Box::pin(copying::apply(
+        app,
+        tx,
+        tenant,
+        Some(template),
+        Backlogs::MayDiscard,
+    ))
+    .await
+    {
         Ok(Copied::All) => {}
         // The turn that brings the rest writes the entry.
         Ok(Copied::Integrations) => return Ok(true),

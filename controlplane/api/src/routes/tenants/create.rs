@@ -28,7 +28,6 @@ use crate::routes::collect;
 use crate::routing::handler::routes;
 use crate::templates::attaching;
 use crate::templates::awaited_copies::AwaitedCopies;
-use crate::templates::copying::Devices;
 use crate::templates::forced::Backlogs;
 use crate::templates::managed::refuse_managed_settings;
 use crate::tenants::suspension::refuse_suspended_organization;
@@ -80,8 +79,8 @@ impl CheckedTenant {
 
 /// Creates a tenant.
 ///
-/// With a `template`, it works at once: the call waits up to eight seconds until nodes keep the messages for its
-/// integrations. If the template does not fit the plan's limits, no tenant is created.
+/// With a `template`, it works at once: the call waits up to eight seconds until its integrations have subscribed. Only
+/// then does it accept tokens. If the template does not fit the plan's limits, no tenant is created.
 ///
 /// A customer names a plan that its organization may choose. 403 `quota_exceeded` if the organization has as many
 /// tenants or reserved slugs as it may have. 409 `slug_taken` also if the slug is reserved for another owner.
@@ -253,8 +252,7 @@ async fn set_up(
     };
     let mut row = tx.update_tenant(new, &update).await?;
     if template.is_some() {
-        row =
-            attaching::attach(app, tx, &row, template, (Backlogs::Keep, Devices::NoneYet)).await?;
+        row = attaching::attach(app, tx, &row, template, Backlogs::Keep).await?;
         refuse_managed_settings(&row, &setup.settings)?;
     }
     Ok(row)

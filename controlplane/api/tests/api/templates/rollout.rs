@@ -344,6 +344,25 @@ async fn a_tenant_that_changes_its_template_keeps_its_logins_until_nodes_have_th
 }
 
 #[tokio::test]
+async fn a_new_tenant_accepts_tokens_only_when_nodes_have_the_filters() {
+    let saas = Saas::start().await;
+    saas.put(TEMPLATE, &full()).expect(201).await;
+    // The call must not have to wait for the job.
+    saas.rig.execute(HOLD_THE_JOB).await;
+    let mut node = SubscribingNode::start(&saas.rig).await;
+    node.fail(true);
+    let checking = async {
+        node.until_it_has_failed("a/#").await;
+        assert_eq!(saas.belongings().await.get("login"), None);
+        node.fail(false);
+    };
+    tokio::join!(saas.create("acme").expect(201), checking);
+    saas.until("select exists (select from audit_entries where operation = 'apply_template')")
+        .await;
+    assert_eq!(saas.belongings().await, all_copies());
+}
+
+#[tokio::test]
 async fn a_tenant_that_cannot_take_the_policies_does_not_get_the_filters_either() {
     let (saas, _) = Saas::with_tenant().await;
     let _node = SubscribingNode::start(&saas.rig).await;

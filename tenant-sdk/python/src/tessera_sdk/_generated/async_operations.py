@@ -3516,8 +3516,9 @@ class AsyncOperations:
     ) -> Versioned[models.Tenant]:
         """Creates a tenant.
 
-        With a `template`, it works at once: the call waits up to eight seconds until nodes keep the messages for
-        its integrations. If the template does not fit the plan's limits, no tenant is created.
+        With a `template`, it works at once: the call waits up to eight seconds until its integrations have
+        subscribed. Only then does it accept tokens. If the template does not fit the plan's limits, no tenant is
+        created.
 
         A customer names a plan that its organization may choose. 403 `quota_exceeded` if the organization has as
         many tenants or reserved slugs as it may have. 409 `slug_taken` also if the slug is reserved for another
