@@ -4,7 +4,6 @@
 //!
 //! - `target`: checks the target of a request. `secrets`: takes its secrets out, and seals them. `wanted`: writes both.
 //! - `opened`: a stored integration with its secrets, as REST and workers get it.
-//! - `subscribing`: has nodes store its filters.
 //! - `progress`: what its consumers have reported. `reports` stores that, and `waiting` waits for it.
 //! - `quotes`: who sees a target's own words. `backlogs`: the figures that only nodes know.
 //! - `alerts`: the job that finds trouble. `alert_events` and `alert_mail` tell the customer.
@@ -20,7 +19,6 @@ pub(crate) mod quotes;
 pub(crate) mod recovery;
 pub(crate) mod reports;
 pub(crate) mod secrets;
-pub(crate) mod subscribing;
 pub(crate) mod target;
 pub(crate) mod waiting;
 pub(crate) mod wanted;

@@ -4,6 +4,7 @@
 //! ([`tessera_store::jobs`]). A new job is a variant of [`Job`]; it needs no migration.
 
 mod mail_delivery;
+pub(crate) mod subscribing;
 
 use std::sync::Arc;
 use std::time::{Duration, Instant};
@@ -18,7 +19,7 @@ use crate::billing::spend_events;
 use crate::billing::spend_job::enforce_spend_limits;
 use crate::converting;
 use crate::input::list::unix_now;
-use crate::integrations::{alert_events, alerts, recovery, subscribing};
+use crate::integrations::{alert_events, alerts, recovery};
 use crate::mail::smtp::SmtpServer;
 use crate::people::second_factor;
 use crate::request::audit::{Audit, Auditor};

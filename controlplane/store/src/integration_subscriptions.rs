@@ -37,6 +37,12 @@ impl Tx {
         .collect()
     }
 
+    /// Whether any of those is a copy from the tenant's template.
+    pub async fn has_unsubscribed_copies(&mut self, tenant: TenantId) -> Result<bool, StoreError> {
+        let unsubscribed = self.unsubscribed_integrations(tenant).await?;
+        Ok(unsubscribed.iter().any(|one| one.is_copy))
+    }
+
     /// Takes at most `limit` that are due for an attempt. No control plane takes them again for `claim`.
     pub async fn claim_unsubscribed(
         &mut self,

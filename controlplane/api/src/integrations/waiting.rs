@@ -10,7 +10,6 @@ use tokio::time::{Instant, sleep, timeout};
 
 use super::opened::Opened;
 use super::quotes::TestOutcome;
-use super::subscribing::has_unsubscribed_copies;
 use crate::app::App;
 use crate::error::ApiError;
 use crate::random::random_bytes;
@@ -61,8 +60,8 @@ fn awaits_consumers(integration: &Opened) -> bool {
 pub(crate) async fn whole_template(app: &App, tenant: TenantId) -> Subscription {
     let look = || async move {
         let mut tx = app.store.begin(View::Platform).await?;
-        let is_due = has_unsubscribed_copies(&mut tx, tenant).await?
-            || tx.has_part_of_template(tenant).await?;
+        let is_due =
+            tx.has_unsubscribed_copies(tenant).await? || tx.has_part_of_template(tenant).await?;
         tx.commit().await?;
         Ok((!is_due).then_some(Subscription::Made))
     };

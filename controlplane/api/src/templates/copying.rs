@@ -1,7 +1,7 @@
 //! Makes one tenant equal to a template, and writes only what differs.
 //!
 //! A change may let devices publish to a topic, and add that topic to an integration. So if nodes lack filters of its copies, a
-//! tenant first gets only the integrations, and **waits** for the rest until [they are subscribed](crate::integrations::subscribing).
+//! tenant first gets only the integrations, and **waits** for the rest until [they are subscribed](crate::jobs::subscribing).
 
 use std::collections::BTreeSet;
 
@@ -17,7 +17,6 @@ use super::forced::Backlogs;
 use crate::app::App;
 use crate::error::ApiError;
 use crate::integrations::opened::Opened;
-use crate::integrations::subscribing::has_unsubscribed_copies;
 use crate::integrations::wanted::{Wanted, check_total_size, check_unchangeable};
 use crate::random::random_bytes;
 use crate::tenants::object_limits::{check_counts, refuse_if_used};
@@ -86,7 +85,7 @@ pub(crate) async fn apply(
 
 async fn must_wait(tx: &mut Tx, tenant: TenantId) -> Result<bool, ApiError> {
     tx.set_view(View::Platform).await?;
-    let must_wait = has_unsubscribed_copies(tx, tenant).await?;
+    let must_wait = tx.has_unsubscribed_copies(tenant).await?;
     tx.set_view(View::Tenant(tenant)).await?;
     Ok(must_wait)
 }

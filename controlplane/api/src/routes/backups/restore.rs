@@ -13,7 +13,7 @@ use tessera_tenancy::{AttemptId, BackupId, NodeId, TenantId, TenantStatus};
 use crate::app::App;
 use crate::error::ApiError;
 use crate::integrations::recovery;
-use crate::integrations::subscribing::subscribe_restored;
+use crate::jobs::subscribing::subscribe_restored;
 use crate::random::random_bytes;
 use crate::request::audit::{Audit, Auditor};
 use crate::restoring::{refuse_while_converting, refuse_while_restoring, set_status};

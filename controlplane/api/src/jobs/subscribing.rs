@@ -9,15 +9,15 @@ use std::time::Duration;
 use futures_util::future::try_join_all;
 use tessera_api_types::ErrorCode;
 use tessera_outage::Outage;
-use tessera_store::{IntegrationRow, StoreError, Tx, View};
+use tessera_store::{IntegrationRow, StoreError, View};
 use tessera_tenancy::integration::ConsumerFilters;
 use tessera_tenancy::{NodeRequestKind, NodeResponse, TenantId};
 use tokio::task::JoinSet;
 use tokio::time::{Instant, sleep};
 
-use super::opened::Opened;
 use crate::app::{App, FAILURES_TOLERATED};
 use crate::error::ApiError;
+use crate::integrations::opened::Opened;
 use crate::nodes::node_requests::ONE_NODE_LIMIT;
 use crate::restoring::{refuse_while_converting, refuse_while_restoring};
 use crate::templates::rollout;
@@ -80,15 +80,6 @@ pub(crate) async fn subscribe_restored(app: &App, tenant: TenantId) -> Result<()
     }
 }
 
-/// Whether nodes may lack filters of a tenant's copies. The transaction has the view of the platform.
-pub(crate) async fn has_unsubscribed_copies(
-    tx: &mut Tx,
-    tenant: TenantId,
-) -> Result<bool, StoreError> {
-    let unsubscribed = tx.unsubscribed_integrations(tenant).await?;
-    Ok(unsubscribed.iter().any(|one| one.is_copy))
-}
-
 async fn claim(app: &App, limit: usize) -> Result<Vec<IntegrationRow>, StoreError> {
     if limit == 0 || app.live_nodes().is_empty() {
         return Ok(Vec::new());
@@ -132,7 +123,7 @@ async fn subscribe(app: &App, integration: &Opened) -> Result<(), ApiError> {
     // A conversion may have exported the data without the subscriptions.
     refuse_while_converting(&mut tx, tenant.id).await?;
     tx.note_subscribed(row).await?;
-    if row.template.is_none() || has_unsubscribed_copies(&mut tx, tenant.id).await? {
+    if row.template.is_none() || tx.has_unsubscribed_copies(tenant.id).await? {
         return Ok(tx.commit().await?);
     }
     tx.end_template_wait(&tenant).await?;
