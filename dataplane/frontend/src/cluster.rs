@@ -47,6 +47,14 @@ pub(crate) async fn handle(state: &Arc<FrontendState>, request: &[u8]) -> Bytes 
     postcard::to_vec(&response).unwrap_or_default().into()
 }
 
+async fn interrupt(state: &FrontendState, tenant: TenantId, client: &[u8]) -> Response {
+    let Some(client) = client_id(client) else {
+        return Response::Unavailable;
+    };
+    state.inbox.interrupt(tenant, &client).await;
+    Response::Done
+}
+
 async fn respond(state: &Arc<FrontendState>, request: Request) -> Response {
     match request {
         Request::Renew { node, sessions } => {
@@ -106,6 +114,7 @@ async fn respond(state: &Arc<FrontendState>, request: Request) -> Response {
             let take = |tenant: &Tenant| tenant.leftovers.take_part(&client_id(&client)?, heir);
             Response::Leftovers(state.tenants.read(tenant.into(), take).flatten())
         }
+        Request::Interrupt { tenant, client } => interrupt(state, tenant.into(), &client).await,
         Request::Reserved => Response::Unavailable,
         Request::Deliver(batch) => deliver_batch(state, batch, BatchKind::Plain).await,
         Request::DeliverOneWay(batch) => deliver_batch(state, batch, BatchKind::OneWay).await,

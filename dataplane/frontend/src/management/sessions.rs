@@ -20,6 +20,10 @@ pub(super) struct NoConnection;
 impl Owner for NoConnection {
     fn taken_over(&self) {}
 
+    fn is_connection(&self) -> bool {
+        false
+    }
+
     fn available(&self) {}
 
     fn room(&self) -> usize {

@@ -8,6 +8,8 @@ use tessera_mqtt::ReasonCode;
 pub(crate) enum EndReason {
     /// Another connection uses the client identifier now.
     TakenOver,
+    /// A node has taken the session for a moment, to change it.
+    SessionChanged,
     /// The client sent nothing for 1.5 times its keep alive.
     KeepAliveTimeout,
     /// The queue in memory is full, and the client takes nothing.
@@ -46,7 +48,7 @@ impl EndReason {
     /// Whether another connection has, or may have, the session. Then this one must not write its messages any more.
     pub(super) const fn fences(self) -> bool {
         match self {
-            Self::TakenOver | Self::LeaseLost => true,
+            Self::TakenOver | Self::SessionChanged | Self::LeaseLost => true,
             Self::KeepAliveTimeout
             | Self::Stalled
             | Self::CredentialRevoked
@@ -75,7 +77,7 @@ impl EndReason {
                 ReasonCode::NotAuthorized
             }
             Self::TokenExpired | Self::VariableClaimsChanged => ReasonCode::MaximumConnectTime,
-            Self::TenantClosed | Self::EndedByOperator | Self::Banned => {
+            Self::TenantClosed | Self::EndedByOperator | Self::SessionChanged | Self::Banned => {
                 ReasonCode::AdministrativeAction
             }
             Self::ShuttingDown => ReasonCode::ServerShuttingDown,
@@ -99,7 +101,7 @@ impl EndReason {
                 "policy_denied"
             }
             Self::TenantClosed => "tenant_closed",
-            Self::EndedByOperator => "ended_by_operator",
+            Self::EndedByOperator | Self::SessionChanged => "ended_by_operator",
             Self::Banned => "banned",
             Self::ShuttingDown => "server_shutdown",
             Self::Overloaded => "server_overloaded",
@@ -114,6 +116,7 @@ impl EndReason {
     pub(crate) const fn text(self) -> &'static str {
         match self {
             Self::TakenOver => "another connection took this client identifier",
+            Self::SessionChanged => "the session was changed over the REST API; connect again",
             Self::KeepAliveTimeout => "nothing was heard for 1.5 times the keep alive",
             Self::Stalled => {
                 "the client's queue is full, and it has taken no message for 5 seconds"

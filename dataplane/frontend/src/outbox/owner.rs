@@ -17,6 +17,10 @@ impl Owner for Outbox {
         self.end(EndReason::TakenOver);
     }
 
+    fn interrupt(&self) {
+        self.end(EndReason::SessionChanged);
+    }
+
     fn closed(&self) -> Pin<Box<dyn Future<Output = ()> + Send + '_>> {
         Box::pin(self.wait_for(Phase::Closed))
     }

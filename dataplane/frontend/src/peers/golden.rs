@@ -243,6 +243,15 @@ fn one_way_batches_have_the_bytes_of_level_5() {
 }
 
 #[test]
+fn an_interruption_has_these_bytes() {
+    let request = Request::Interrupt {
+        tenant: TENANT.into(),
+        client: b"c".to_vec(),
+    };
+    assert_bytes(&request, &["0e", TENANT_BYTES, "0163"]);
+}
+
+#[test]
 fn leftovers_have_these_bytes() {
     let request = Request::TakeLeftovers {
         tenant: TENANT.into(),

@@ -70,6 +70,19 @@ impl Nodes for ClusterNodes {
         })
     }
 
+    fn interrupt(
+        &self,
+        owner: NodeSession,
+        tenant: TenantId,
+        client: &ClientId,
+    ) -> BoxFuture<'_, ()> {
+        let request = Request::Interrupt {
+            tenant: tenant.into(),
+            client: client.as_bytes().to_vec(),
+        };
+        Box::pin(async move { drop(self.peers.call(owner.node, &request).await) })
+    }
+
     fn fence<'a>(
         &'a self,
         tenant: TenantId,

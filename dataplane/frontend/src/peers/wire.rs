@@ -61,6 +61,11 @@ pub(crate) enum Request {
         principal: [u8; 16],
         is_v5: bool,
     },
+    /// Before `Fence`, if no connection wants the session: end the client's connection so that it comes back.
+    Interrupt {
+        tenant: TenantBytes,
+        client: Vec<u8>,
+    },
 }
 
 impl Request {
@@ -84,6 +89,7 @@ impl Request {
             | Self::Figures { .. }
             | Self::Reserved
             | Self::TakeLeftovers { .. }
+            | Self::Interrupt { .. }
             | Self::CheckUnlocked { .. } => Lane::Messages,
         }
     }

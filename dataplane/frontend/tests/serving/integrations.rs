@@ -56,6 +56,16 @@ fn managed_credential(
     change
 }
 
+/// The request that a node subscribes the integration to `t/#`.
+pub(crate) fn subscribe_on_node(is_shared: bool) -> NodeRequestKind {
+    NodeRequestKind::SubscribeIntegration(integration::ConsumerFilters {
+        integration: ID,
+        credential: credential_id(ACME, MANAGED),
+        filters: vec!["t/#".to_owned()],
+        is_shared,
+    })
+}
+
 /// The change that deletes the integration.
 pub(crate) fn delete(tenant: u8) -> (TenantId, ChangeBody) {
     let policy = Policy::Statements(integration::former_statements(&[]).unwrap());

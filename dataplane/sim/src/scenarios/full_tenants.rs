@@ -145,6 +145,46 @@ fn a_waiting_device_is_served_for_an_hour_and_a_dead_one_gets_its_will() {
 }
 
 #[test]
+fn a_fleet_that_has_waited_for_an_hour_goes_on_without_a_reconnect_or_a_copy() {
+    const FLEET: u16 = 300;
+    on_nodes(1, async |nodes| {
+        let tenant = nodes.new_tenant(V311)?;
+        let _sensor = filled(tenant, "up").await?;
+        let mut fleet = Vec::new();
+        for number in 1..=FLEET {
+            let mut device = tenant.connect(0, &format!("pump-{number}")).await?;
+            let reading = numbered("up", number, AtLeastOnce);
+            device.send([Packet::Publish(reading)]).await?;
+            fleet.push((number, device));
+        }
+        // As firmware does that repeats what has no acknowledgement.
+        for _ in 0..60 {
+            sleep(AN_HOUR / 60).await;
+            for (number, device) in &mut fleet {
+                let repetition = Publish {
+                    dup: true,
+                    ..numbered("up", *number, AtLeastOnce)
+                };
+                device.send([Packet::Publish(repetition)]).await?;
+            }
+        }
+        sleep(MOMENT).await;
+        let (mut archive, mut all) = (tenant.stored(0, "archive").await?, Vec::new());
+        while let batch @ [_, ..] = &until_quiet(&mut archive).await?[..] {
+            acknowledge(&mut archive, batch).await?;
+            all.extend_from_slice(batch);
+        }
+        let mut readings = numbers(&all[20..]);
+        readings.sort_unstable();
+        assert_eq!(readings, Vec::from_iter(1..=FLEET));
+        for (_, device) in &mut fleet {
+            assert!(matches!(device.next().await?, Packet::PubAck(_)));
+        }
+        Ok(())
+    });
+}
+
+#[test]
 fn a_consumer_that_publishes_first_can_subscribe_and_make_room() {
     on_nodes(1, async |nodes| {
         let tenant = nodes.new_tenant(V311)?;

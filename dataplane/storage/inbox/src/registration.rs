@@ -42,6 +42,15 @@ pub trait Nodes: fmt::Debug + Send + Sync {
         registration: Registration,
     ) -> BoxFuture<'static, bool>;
 
+    /// Asks a node to [interrupt](crate::Inbox::interrupt) the connection of a client. A node that does not answer is left to
+    /// [`close_connection`](Self::close_connection).
+    fn interrupt(
+        &self,
+        owner: NodeSession,
+        tenant: TenantId,
+        client: &ClientId,
+    ) -> BoxFuture<'_, ()>;
+
     /// Makes all stores and nodes refuse what a node session that has ended still has under way for
     /// the tenant. `inbox` is one of those stores. `false`: not all of them refuse it yet.
     fn fence<'a>(

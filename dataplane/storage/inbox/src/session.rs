@@ -65,6 +65,15 @@ pub trait Owner: Send + Sync {
     /// or acknowledge anything of the session any more.
     fn taken_over(&self);
 
+    /// `false`: the node owns the session for the moment in which it changes it.
+    fn is_connection(&self) -> bool {
+        true
+    }
+
+    /// The node is about to change the session. Close this connection as for [`taken_over`](Self::taken_over), but with
+    /// another reason: after 0x8E, a client stays away for the sake of a successor.
+    fn interrupt(&self) {}
+
     /// To be called after [`taken_over`](Self::taken_over). Returns when this connection starts no
     /// more work for packets that its client sent.
     fn closed(&self) -> Pin<Box<dyn Future<Output = ()> + Send + '_>> {

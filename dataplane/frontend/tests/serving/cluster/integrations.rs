@@ -2,7 +2,7 @@
 
 use std::collections::BTreeSet;
 
-use tessera_mqtt::Qos;
+use tessera_mqtt::{Qos, ReasonCode};
 use tessera_tenancy::{LimitCode, LimitValues, NodeRequestKind, NodeResponse};
 
 use super::nodes::{Cluster, EPHEMERAL, contains};
@@ -10,7 +10,7 @@ use crate::client::{Hello, message};
 use crate::harness::{ACME, WIDE, free_but, set_tenant, tenant_id};
 use crate::integrations::{
     backlog_when, backlog_with, both_filters, consumer, delete, hold, in_group, publish_at_qos0,
-    publish_numbers, queue_qos0, respond, set_filters, stamp_of,
+    publish_numbers, queue_qos0, respond, set_filters, stamp_of, subscribe_on_node,
 };
 
 #[tokio::test(start_paused = true)]
@@ -38,6 +38,24 @@ async fn stamps_and_drops_are_the_same_through_every_node() {
     let mut last = cluster.connected(EPHEMERAL[1], &consumer(ACME, 0)).await;
     assert_eq!(stamp_of(&last.receive_all(5).await[0]), stamp_of(&oldest));
     assert_eq!(backlog_with(cluster.frontend(3), ACME, 0).await.dropped, 3);
+    cluster.stop().await;
+}
+
+/// After 0x8E, a worker waits for the control plane, which may be down.
+#[tokio::test(start_paused = true)]
+async fn a_node_that_subscribes_does_not_tell_the_consumer_of_a_successor() {
+    let cluster = Cluster::with_ephemeral().await;
+    cluster.change(&set_tenant(ACME, LimitValues::UNSET));
+    cluster.change(&set_filters(ACME, &["t/#"]));
+    for node in [1, 2, EPHEMERAL[0]] {
+        let mut worker = cluster.connected(node, &consumer(ACME, 0)).await;
+        let response = respond(cluster.frontend(1), ACME, subscribe_on_node(false)).await;
+        assert_eq!(response, NodeResponse::Done);
+        assert_eq!(worker.ended_with().await, ReasonCode::AdministrativeAction);
+    }
+    let mut worker = cluster.connected(1, &consumer(ACME, 0)).await;
+    let _successor = cluster.connected(2, &consumer(ACME, 0)).await;
+    assert_eq!(worker.ended_with().await, ReasonCode::SessionTakenOver);
     cluster.stop().await;
 }
 

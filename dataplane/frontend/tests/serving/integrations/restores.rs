@@ -40,14 +40,8 @@ async fn a_backlog_outlasts_a_database_that_lacks_it_and_goes_on_request() {
 async fn a_node_subscribes_an_integration_whose_worker_is_away() {
     for is_shared in [false, true] {
         let (harness, mut publisher) = start().await;
-        let kind = NodeRequestKind::SubscribeIntegration(ConsumerFilters {
-            integration: ID,
-            credential: credential_id(ACME, MANAGED),
-            filters: vec!["t/#".to_owned()],
-            is_shared,
-        });
         for number in 0..2 {
-            let response = respond(&harness.frontend, ACME, kind.clone()).await;
+            let response = respond(&harness.frontend, ACME, subscribe_on_node(is_shared)).await;
             assert_eq!(response, NodeResponse::Done);
             publish_numbers(&mut publisher, "t/a", number..number + 1).await;
         }

@@ -90,6 +90,9 @@ impl Inbox {
         self.handle_arrived(request.tenant, &request.client, Registration(u64::MAX))
             .await;
         self.fence_before_attach(request.tenant).await?;
+        if !request.owner.is_connection() {
+            self.interrupt_owner(&key);
+        }
         let mut abandoned = Abandoned {
             inbox: self,
             key: Some(key.clone()),

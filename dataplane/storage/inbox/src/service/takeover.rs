@@ -41,6 +41,9 @@ impl Inbox {
         };
         let (tenant, client) = (request.tenant, &*request.client);
         let asking = async {
+            if !request.owner.is_connection() {
+                nodes.interrupt(former, tenant, client).await;
+            }
             let ask = || nodes.close_connection(former, tenant, client.clone(), registration);
             while !ask().await {
                 sleep(ASK_PAUSE).await;
@@ -112,6 +115,20 @@ impl Inbox {
         let key = SessionKey::new(tenant, client);
         if let Some(owner) = self.inner.owners.owner_up_to(&key, up_to) {
             owner.handle_arrived().await;
+        }
+    }
+
+    /// Another node is about to change the client's session: [interrupts](crate::Owner::interrupt) its connection here.
+    pub async fn interrupt(&self, tenant: TenantId, client: &ClientId) {
+        let key = SessionKey::new(tenant, client);
+        // A connection that is still attaching becomes the owner first.
+        let _lock = self.inner.client_locks.lock(&key).await;
+        self.interrupt_owner(&key);
+    }
+
+    pub(super) fn interrupt_owner(&self, key: &SessionKey) {
+        if let Some(owner) = self.inner.owners.owner_up_to(key, Registration(u64::MAX)) {
+            owner.interrupt();
         }
     }
 
