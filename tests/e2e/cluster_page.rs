@@ -1,5 +1,6 @@
 //! The life of a cluster, with every command of `docs/cluster.md`.
 
+mod behind;
 mod config_file;
 mod dedicated;
 mod ephemeral;
@@ -38,6 +39,8 @@ struct Operator {
     /// Machine N has the address 127.0.0.N, with the same port on all.
     cluster_port: u16,
     running: BTreeMap<u8, (Child, Login)>,
+    /// The control plane's address for the next node, if it is not reached directly.
+    control_url: Option<String>,
     /// Further lines of `node.toml`.
     settings: &'static str,
     has_short_delays: bool,
@@ -65,6 +68,7 @@ impl Operator {
             device,
             cluster_port: free_port(),
             running: BTreeMap::new(),
+            control_url: None,
             settings: "",
             has_short_delays: true,
             tenant_id: String::new(),
@@ -126,7 +130,8 @@ impl Operator {
     }
 
     fn configure(&self, machine: u8) -> Login {
-        let (port, admin, control) = (free_port(), free_port(), self.installation.url());
+        let (port, admin) = (free_port(), free_port());
+        let control = (self.control_url.clone()).unwrap_or_else(|| self.installation.url());
         let file = format!(
             "data-dir = 'machine-{machine}'\ncontrol-url = '{control}'\n\
              push-key-file = 'push.key'\nserver-key-file = 'server.key'\n\

@@ -9,7 +9,7 @@ use crate::repository::{assert_none, files, folder_of, packages, read};
 /// The crates, without the prefix `tessera-`, from row 0 upward. A crate may use only lower rows, except in its tests.
 const ROWS: [&[&str]; 11] = [
     &["tenancy", "ports", "outage", "no-schema", "console"],
-    &["pem"],
+    &["pem", "channel"],
     &[
         "api-types",
         "egress",

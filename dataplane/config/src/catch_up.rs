@@ -1,7 +1,7 @@
-//! Which of several nodes has the newest configuration (protocols/control-plane.md, A node that returns).
+//! Which of several nodes has the newest configuration (protocols/control-plane.md, A node that is behind).
 //!
 //! After a restore of the database, a higher revision may be the older one. So each node counts the restores that it has followed,
-//! and that count comes first. A node can miss a restore, so nodes that are at the same point all take their highest count.
+//! and that count comes first. A node can miss a restore, so it takes the higher count of a peer at whose point it has been.
 
 use serde::{Deserialize, Serialize};
 use tessera_tenancy::{NodeId, Revision};
@@ -12,7 +12,7 @@ use crate::keys;
 use crate::refused::PushRefused;
 use crate::rows;
 
-/// How new a whole configuration is.
+/// How new a configuration is.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 pub struct ConfigVersion {
     pub(crate) point: AppliedPoint,
@@ -20,7 +20,7 @@ pub struct ConfigVersion {
     pub(crate) restores: u64,
 }
 
-/// What a permanent node says about its configuration.
+/// What a node says about its configuration.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 pub struct PeerStatus {
     /// `None`: it has none that others could copy.
@@ -29,7 +29,7 @@ pub struct PeerStatus {
     pub is_control_plane_down: bool,
 }
 
-/// Another permanent member, after it was asked for its status.
+/// Another member, after it was asked for its status.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Peer {
     /// Which one.
@@ -72,7 +72,7 @@ impl ConfigVersion {
     }
 
     /// Revisions of different databases say nothing about each other.
-    pub(crate) fn is_newer_than(self, other: Self) -> bool {
+    pub fn is_newer_than(self, other: Self) -> bool {
         let is_comparable = self.restores != other.restores || self.has_history_of(other);
         is_comparable && self.rank() > other.rank()
     }
@@ -83,11 +83,8 @@ impl ConfigVersion {
 }
 
 impl Config {
-    /// `None`: there is no configuration yet, or only a partial one. It does not block.
+    /// `None`: there is no configuration yet. It does not block.
     pub fn version(&self) -> Option<ConfigVersion> {
-        if self.is_partial() {
-            return None;
-        }
         let memory = self.memory().read();
         Some(ConfigVersion {
             point: AppliedPoint::of(memory.position()?),
@@ -102,13 +99,18 @@ impl Config {
         }
         // A node without a configuration admits nobody, and waits for the control plane.
         let own = self.version();
-        Ok(own.map_or(Comparison::Current, |own| compare(own, peers, admission)))
+        // Only permanent members count toward a majority.
+        let own_votes = usize::from(!self.is_partial());
+        Ok(own.map_or(Comparison::Current, |own| {
+            compare(own, own_votes, peers, admission)
+        }))
     }
 
-    fn adopt_restores(&self, theirs: ConfigVersion) -> Result<(), PushRefused> {
+    pub(crate) fn adopt_restores(&self, theirs: ConfigVersion) -> Result<(), PushRefused> {
+        // No restore lies between the points of the history.
         let has_missed_one = || {
-            self.version()
-                .is_some_and(|own| own.point == theirs.point && own.restores < theirs.restores)
+            (self.version()).is_some_and(|own| own.restores < theirs.restores)
+                && (self.history().lock().common_point(&[theirs.point])).is_some()
         };
         if !has_missed_one() {
             return Ok(());
@@ -123,14 +125,19 @@ impl Config {
     }
 }
 
-fn compare(own: ConfigVersion, peers: &[Peer], admission: Admission) -> Comparison {
+fn compare(
+    own: ConfigVersion,
+    own_votes: usize,
+    peers: &[Peer],
+    admission: Admission,
+) -> Comparison {
     let newer = peers.iter().filter_map(|peer| {
         let status = peer.status?;
         let version = status.version.filter(|theirs| theirs.is_newer_than(own))?;
         let is_wanted = match admission {
             Admission::Closed => true,
-            // A copy for each change would cost too much. And only the control plane takes a serving node back.
-            Admission::Open => status.is_control_plane_down && version.revision() > own.revision(),
+            // Only the control plane takes a serving node back, or a peer that follows it.
+            Admission::Open => !status.is_control_plane_down || version.revision() > own.revision(),
         };
         is_wanted.then_some((peer.node, version))
     });
@@ -138,7 +145,7 @@ fn compare(own: ConfigVersion, peers: &[Peer], admission: Admission) -> Comparis
         return Comparison::Behind(node, version);
     }
     let answered = peers.iter().filter(|peer| peer.status.is_some()).count();
-    let is_majority = (answered + 1) * 2 > peers.len() + 1;
+    let is_majority = (answered + own_votes) * 2 > peers.len() + own_votes;
     let is_awaited = |peer: &Peer| peer.is_reachable && peer.status.is_none();
     match is_majority || !peers.iter().any(is_awaited) {
         true => Comparison::Current,

@@ -14,12 +14,13 @@ use tessera_tenancy::{
 use crate::cache::{Cached, CredentialCache, Found};
 use crate::disk::{Disk, DiskError, RowWrites};
 use crate::draft::{Draft, DraftError, Purpose};
-use crate::history::History;
+use crate::history::{AppliedPoint, History};
 use crate::keys::{self, Bank};
 use crate::listener::{ConfigChange, Listener};
 use crate::lost_conversions::suspend_outdated;
 use crate::memory::{Memory, TenantUpdate, View};
 use crate::options::{ConfigOptions, OpenError};
+use crate::recent_changes::RecentChanges;
 use crate::refused::PushRefused;
 use crate::rows::{self, Position};
 use crate::tenant_objects::{self, ObjectsCache};
@@ -55,6 +56,7 @@ pub(crate) struct Writer {
     pub(crate) staging: Option<u64>,
     pub(crate) stagings: u64,
     pub(crate) unknown_names: UnknownNames,
+    pub(crate) recent_changes: RecentChanges,
 }
 
 /// Who wrote a message that is stored.
@@ -212,6 +214,10 @@ impl Config {
         writes.push((keys::position(), Some(rows::encode_position(&position))));
         writes.extend(removed(changes).map(|tenant| (keys::provided(tenant), None)));
         self.write(&mut writer, writes)?;
+        if let Some(former) = self.version() {
+            let end = AppliedPoint::of(position);
+            writer.recent_changes.record(former.point, pushed, end);
+        }
         self.memory().write().apply(changes, &updates, position);
         self.history().lock().record(pushed, position);
         writer.unknown_names.warn_of(changes);

@@ -96,7 +96,7 @@ impl Config {
     /// Answers another node. It fails if the configuration has changed since the first page.
     pub fn read_snapshot_page(&self, request: SnapshotRequest) -> Result<SnapshotPage, CopyError> {
         let _no_push_meanwhile = self.writer()?;
-        if self.version().map(|own| own.point) != Some(request.version.point) {
+        if self.is_partial() || self.version().map(|own| own.point) != Some(request.version.point) {
             return Err(CopyError::MayDiffer);
         }
         let bank = self.memory().read().view().bank;

@@ -22,6 +22,7 @@ use crate::keys::{self, Bank, Kind, NOBODY};
 use crate::listener::ConfigChange;
 use crate::lost_conversions::suspend_outdated;
 use crate::memory::{Memory, TenantUpdate};
+use crate::recent_changes::RecentChanges;
 use crate::refused::PushRefused;
 use crate::rows::{self, Position};
 use crate::tenant_rows;
@@ -130,6 +131,7 @@ impl Staging {
         let former_revision = config.position().1;
         self.switch(&mut writer, replaces)?;
         *config.history().lock() = History::starting_at(Some(self.position));
+        writer.recent_changes = RecentChanges::default();
         writer.staging = None;
         if replaces && self.announced.origin == Origin::ControlPlane {
             self.report(former_revision);

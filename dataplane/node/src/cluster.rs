@@ -385,6 +385,7 @@ impl ClusterMember {
         let (view, info) = (self.view.clone(), self.info.clone());
         let forwarder = forward::start(
             view.clone(),
+            gate.clone(),
             self.link.clone(),
             &self.membership,
             frontend.clone(),
@@ -402,7 +403,7 @@ impl ClusterMember {
             config,
             frontend: frontend.clone(),
             acceptance,
-            gate: (!self.options.is_ephemeral).then_some(gate),
+            gate,
             load,
         };
         let requests = Arc::new(OperatorRequests {

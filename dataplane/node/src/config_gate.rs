@@ -1,11 +1,11 @@
-//! Keeps devices out while this node may lack a revocation that its peers have (protocols/control-plane.md, A node that returns).
+//! Keeps devices out while this node may lack a revocation that its peers have (protocols/control-plane.md, A node that is behind).
 
 use std::sync::Arc;
 
 use tessera_config::Admission;
 use tokio::sync::{AcquireError, OwnedSemaphorePermit, Semaphore, watch};
 
-/// Whether the configuration of a permanent member is new enough to let devices in. Cheap to clone.
+/// Whether the configuration of a member is new enough to let devices in. Cheap to clone.
 #[derive(Debug, Clone)]
 pub(crate) struct ConfigGate {
     state: watch::Sender<State>,
@@ -18,9 +18,12 @@ struct State {
     stage: Stage,
     /// A push stream is open, and has brought all that the control plane has.
     is_pushed: bool,
+    /// That stream has to end, because a peer has more.
+    is_dismissed: bool,
 }
 
 /// ```text
+///                                  v──────────────────── stays behind a peer ──────────────────────────┐
 /// CutOff ── has its ranges ──> Comparing ── no peer is ahead, or the control plane has pushed all ──> Open
 ///    ^─────────────────────────────┴──────────────── has lost all its ranges ──────────────────────────┘
 /// ```
@@ -45,6 +48,7 @@ impl Default for ConfigGate {
             state: watch::Sender::new(State {
                 stage: Stage::CutOff,
                 is_pushed: false,
+                is_dismissed: false,
             }),
             writer: Arc::new(Semaphore::new(1)),
         }
@@ -59,6 +63,10 @@ impl ConfigGate {
             (true, Stage::CutOff) => state.stage = Stage::Comparing,
             (true, Stage::Comparing | Stage::Open) => {}
         });
+        self.is_open()
+    }
+
+    pub(crate) fn is_open(&self) -> bool {
         self.admission() == Some(Admission::Open)
     }
 
@@ -82,14 +90,27 @@ impl ConfigGate {
         self.change(State::open);
     }
 
+    /// A peer has a newer configuration. That counts for nothing while the control plane has pushed all that it has.
+    pub(crate) fn close(&self) {
+        self.change(|state| match state.stage {
+            Stage::Open => state.stage = Stage::Comparing,
+            Stage::CutOff | Stage::Comparing => {}
+        });
+    }
+
     /// Returns when devices wait for a comparison.
     pub(crate) async fn until_closed(&self) {
         self.until(|state| state.stage == Stage::Comparing).await;
     }
 
-    /// Returns when the control plane has pushed all that it has. Then no peer knows better.
-    pub(crate) async fn until_pushed(&self) {
-        self.until(|state| state.is_pushed).await;
+    /// Whether a push stream is open, and has brought all that the control plane has.
+    pub(crate) fn is_pushed(&self) -> bool {
+        self.state.borrow().is_pushed
+    }
+
+    /// Makes such a stream give up its turn.
+    pub(crate) fn dismiss_stream(&self) {
+        self.change(|state| state.is_dismissed = state.is_pushed);
     }
 
     /// Waits until no push stream is open, and no copy runs.
@@ -132,11 +153,17 @@ impl WriterTurn {
     pub(crate) fn note_pushed(&self) {
         self.gate.change(|state| state.is_pushed = true);
     }
+
+    /// Returns when the push stream has to end.
+    pub(crate) async fn until_dismissed(&self) {
+        self.gate.until(|state| state.is_dismissed).await;
+    }
 }
 
 impl Drop for WriterTurn {
     fn drop(&mut self) {
-        self.gate.change(|state| state.is_pushed = false);
+        self.gate
+            .change(|state| (state.is_pushed, state.is_dismissed) = (false, false));
     }
 }
 
@@ -166,5 +193,22 @@ mod tests {
             "an outage of the control plane is no cut"
         );
         assert!(!gate.admits(false) && !gate.admits(true));
+    }
+
+    #[test]
+    fn a_node_that_is_behind_admits_nobody_once_its_stream_has_ended() {
+        let gate = ConfigGate::default();
+        let stream = gate.writer_turn().now_or_never().unwrap();
+        gate.dismiss_stream();
+        assert!(stream.until_dismissed().now_or_never().is_none());
+        stream.note_pushed();
+        assert!(gate.admits(true));
+        gate.close();
+        assert!(gate.admits(true));
+        gate.dismiss_stream();
+        assert!(stream.until_dismissed().now_or_never().is_some());
+        drop(stream);
+        gate.close();
+        assert!(!gate.admits(true));
     }
 }

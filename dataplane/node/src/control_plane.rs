@@ -6,7 +6,7 @@
 //! - `reports`: a report is repeated until it is accepted, and counts once. `meter_reports`: the same across restarts of the node.
 //! - `requests`: a request is never repeated, and its response only for a moment.
 //!
-//! They share [`ControlPlane`], which signs what they send. `endpoint` says where the control plane is.
+//! They share [`ControlPlane`], which encrypts what they send and receive. `endpoint` says where the control plane is.
 
 mod check_in;
 mod endpoint;
@@ -19,9 +19,9 @@ use std::error::Error;
 use std::sync::Arc;
 use std::time::Duration;
 
-use reqwest::header::CONTENT_TYPE;
-use reqwest::{Client, Method, RequestBuilder, Response};
+use reqwest::{Client, Method, RequestBuilder, StatusCode};
 use serde::Serialize;
+use tessera_channel::{Channel, ChannelError, Decryptor};
 use tessera_outage::{Outage, Pauses, with_causes};
 use tessera_tenancy::FrameKey;
 
@@ -46,7 +46,50 @@ const fn pauses_up_to(longest: Duration) -> Pauses {
     Pauses::new(FIRST_PAUSE, longest)
 }
 
-/// Sends signed HTTP requests to the control plane. Clones share their connections.
+/// Why a request has no response that can be read.
+#[derive(Debug, thiserror::Error)]
+pub(crate) enum RequestError {
+    #[error(transparent)]
+    Http(#[from] reqwest::Error),
+    #[error(transparent)]
+    Channel(#[from] ChannelError),
+    #[error("the response has more than {0} bytes")]
+    TooLong(usize),
+}
+
+/// A response whose body is still to be read. Only with the status 200 does it have one.
+#[derive(Debug)]
+struct Response {
+    http: reqwest::Response,
+    decryptor: Decryptor,
+}
+
+impl Response {
+    fn status(&self) -> StatusCode {
+        self.http.status()
+    }
+
+    /// The next bytes of the body, which may be none yet. `None`: it has ended.
+    async fn chunk(&mut self) -> Result<Option<Vec<u8>>, RequestError> {
+        let chunk = self.http.chunk().await?;
+        Ok(chunk
+            .map(|bytes| self.decryptor.decrypt(&bytes))
+            .transpose()?)
+    }
+
+    async fn body(mut self, bytes_max: usize) -> Result<Vec<u8>, RequestError> {
+        let mut body = Vec::new();
+        while let Some(chunk) = self.chunk().await? {
+            body.extend(chunk);
+            if body.len() > bytes_max {
+                return Err(RequestError::TooLong(bytes_max));
+            }
+        }
+        Ok(body)
+    }
+}
+
+/// Sends encrypted HTTP requests to the control plane. Clones share their connections.
 #[derive(Debug, Clone)]
 pub(crate) struct ControlPlane {
     endpoint: Endpoint,
@@ -90,36 +133,39 @@ impl ControlPlane {
         }
     }
 
-    /// Posts `body` as JSON, with its signature. `timeout` lasts until the end of the response's body.
-    async fn post_signed(
+    /// Posts `body` as JSON. `timeout` lasts until the end of the response's body.
+    async fn post(
         &self,
         path: &str,
         body: &(impl Serialize + Sync),
         timeout: Duration,
-    ) -> Result<Response, reqwest::Error> {
+    ) -> Result<Response, RequestError> {
+        let (request, mut channel) = self.request(Method::POST, path)?;
         // Serialising what a node sends cannot fail: no map has keys that are not text.
         let body = serde_json::to_vec(body).unwrap_or_default();
-        let request = self
-            .request(Method::POST, path)
-            .header(FrameKey::SIGNATURE_HEADER, self.key.sign(&body))
-            .header(CONTENT_TYPE, "application/json");
-        request.timeout(timeout).body(body).send().await
+        let body = channel.encryptor.encrypt(&body)?;
+        Ok(Response {
+            http: request.timeout(timeout).body(body).send().await?,
+            decryptor: channel.decryptor,
+        })
     }
 
-    /// Gets `path`. The request has no body, so the signature covers its method, its path and its query.
-    async fn get_signed(&self, path: &str) -> Result<Response, reqwest::Error> {
-        let signature = self.key.sign_head("GET", path);
-        let request = self.request(Method::GET, path);
-        request
-            .header(FrameKey::SIGNATURE_HEADER, signature)
-            .send()
-            .await
+    async fn get(&self, path: &str) -> Result<Response, RequestError> {
+        let (request, channel) = self.request(Method::GET, path)?;
+        Ok(Response {
+            http: request.send().await?,
+            decryptor: channel.decryptor,
+        })
     }
 
-    fn request(&self, method: Method, path: &str) -> RequestBuilder {
-        let signature = self.key.sign_head(method.as_str(), path);
+    fn request(
+        &self,
+        method: Method,
+        path: &str,
+    ) -> Result<(RequestBuilder, Channel), ChannelError> {
+        let (channel, header) = Channel::open(&self.key, method.as_str(), path)?;
         let request = self.http.request(method, self.endpoint.at(path));
-        request.header(FrameKey::HEAD_SIGNATURE_HEADER, signature)
+        Ok((request.header(tessera_channel::HEADER, header), channel))
     }
 }
 
@@ -153,4 +199,16 @@ fn nonce() -> Result<String, getrandom::Error> {
     let mut random = [0; 16];
     getrandom::fill(&mut random)?;
     Ok(tessera_tenancy::encode_hex(&random))
+}
+
+/// What a node with the key `[7; 32]` has posted to `path`.
+#[cfg(test)]
+fn posted<T: serde::de::DeserializeOwned>(
+    path: &str,
+    headers: &axum::http::HeaderMap,
+    body: &[u8],
+) -> T {
+    let header = headers[tessera_channel::HEADER].to_str().unwrap();
+    let channel = Channel::accept(&FrameKey::from_bytes([7; 32]), "POST", path, header);
+    serde_json::from_slice(&channel.unwrap().decryptor.decrypt(body).unwrap()).unwrap()
 }

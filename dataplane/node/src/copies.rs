@@ -4,7 +4,7 @@
 //!
 //! - `source` answers, and `copier` asks. `wire` has what they send, and `call` sends it.
 //! - `start`: what a new node does instead of taking a snapshot.
-//! - `catch_up`: a permanent node that returns copies all tenants, if a peer is ahead. `skipped`: the deletions that it misses so.
+//! - `catch_up`: any node that is behind a peer fetches its changes, or else a snapshot. `skipped`: the deletions that a snapshot misses.
 
 mod call;
 mod catch_up;

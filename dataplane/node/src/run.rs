@@ -384,9 +384,10 @@ impl Node {
         tasks: &Tasks,
     ) -> CancellationToken {
         let failed = CancellationToken::new();
-        if let Some(member) = self.member.as_ref().filter(|_| !options.is_ephemeral()) {
+        if let Some(member) = &self.member {
             let catch_up = ConfigCatchUp {
                 config: self.config.clone(),
+                control_plane: client.control_plane(),
                 gate: client.gate(),
                 link: member.link.clone(),
                 view: member.view.clone(),

@@ -16,7 +16,7 @@ use tessera_tenancy::{CheckIn, CheckInResponse};
 
 use crate::app::App;
 use crate::error::ApiError;
-use crate::routes::push::read_signed;
+use crate::routing::node_channel::read_from_node;
 
 pub(crate) fn router() -> Router<Arc<App>> {
     Router::new()
@@ -33,7 +33,7 @@ async fn tell_if_nodes_are_known(
     State(app): State<Arc<App>>,
     request: Request,
 ) -> Result<Response, ApiError> {
-    let Question { nonce } = read_signed(&app, request, CheckIn::BYTES_MAX).await?;
+    let Question { nonce } = read_from_node(&app, request, CheckIn::BYTES_MAX).await?;
     let knows_nodes = app.store.knows_nodes().await?;
     let response = json!({ "nonce": nonce, "knows_nodes": knows_nodes });
     Ok(signed(&app, &response))
@@ -43,7 +43,7 @@ async fn take_check_in(
     State(app): State<Arc<App>>,
     request: Request,
 ) -> Result<Response, ApiError> {
-    let check_in: CheckIn = read_signed(&app, request, CheckIn::BYTES_MAX).await?;
+    let check_in: CheckIn = read_from_node(&app, request, CheckIn::BYTES_MAX).await?;
     let outcome = app.store.check_in(&check_in).await;
     app.note_attempt(
         &app.check_in_outage,

@@ -12,7 +12,7 @@ use time::OffsetDateTime;
 
 use crate::app::App;
 use crate::error::ApiError;
-use crate::routes::push::read_signed;
+use crate::routing::node_channel::read_from_node;
 
 pub(crate) fn router() -> Router<Arc<App>> {
     Router::new().route("/internal/v1/usage", post(take_meter_report))
@@ -23,7 +23,7 @@ async fn take_meter_report(
     State(app): State<Arc<App>>,
     request: Request,
 ) -> Result<StatusCode, ApiError> {
-    let report: MeterReport = read_signed(&app, request, MeterReport::BYTES_MAX).await?;
+    let report: MeterReport = read_from_node(&app, request, MeterReport::BYTES_MAX).await?;
     check_bounds(&report)?;
     let now = OffsetDateTime::now_utc();
     let permit = app.meter_reports.acquire().await;

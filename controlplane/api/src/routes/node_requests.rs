@@ -16,7 +16,7 @@ use crate::admission::permits::RequestPermits;
 use crate::app::App;
 use crate::error::ApiError;
 use crate::nodes::forwarding::forward_response;
-use crate::routes::push::read_signed;
+use crate::routing::node_channel::read_from_node;
 
 /// Longest poll, in bytes.
 const POLL_LEN_MAX: usize = 1_024;
@@ -36,7 +36,7 @@ async fn give_requests(
     Extension(permits): Extension<RequestPermits>,
     request: Request,
 ) -> Result<Response, ApiError> {
-    let poll: RequestPoll = read_signed(&app, request, POLL_LEN_MAX).await?;
+    let poll: RequestPoll = read_from_node(&app, request, POLL_LEN_MAX).await?;
     permits.release();
     let waiting = app.node_requests.next(poll.node, POLL_LIMIT);
     let requests = app.stopping.run_until_cancelled(waiting).await;
@@ -59,7 +59,7 @@ async fn take_response(
     request: Request,
 ) -> Result<StatusCode, ApiError> {
     let envelope: ResponseEnvelope =
-        read_signed(&app, request, ResponseEnvelope::BYTES_MAX).await?;
+        read_from_node(&app, request, ResponseEnvelope::BYTES_MAX).await?;
     if let Some(foreign) = app.node_requests.take_response(envelope) {
         let forwarding = tokio::time::timeout(app.database_limit, forward_response(&app, &foreign));
         forwarding

@@ -6,14 +6,12 @@ use std::sync::Arc;
 use axum::Router;
 use axum::body::Body;
 use axum::extract::{Request, State};
-use axum::http::{HeaderMap, StatusCode, Uri, header};
+use axum::http::{StatusCode, header};
 use axum::response::{IntoResponse, Response};
 use axum::routing::{get, post};
 use futures_util::stream;
 use serde::Deserialize;
-use serde::de::DeserializeOwned;
 use tessera_api_types::ErrorCode;
-use tessera_api_types::headers::SIGNATURE;
 use tessera_push::stream::LINES_WAITING_MAX;
 use tessera_push::{Position, PushSource as _, StreamRequest, serve_stream, start_for};
 use tessera_tenancy::{
@@ -24,8 +22,8 @@ use tokio::sync::mpsc;
 use crate::app::App;
 use crate::app::push_source::head_of;
 use crate::error::ApiError;
-use crate::input::extract::{Params, read_body};
-use crate::input::json::read_json;
+use crate::input::extract::Params;
+use crate::routing::node_channel::read_from_node;
 
 /// Longest report of a node, in bytes.
 const REPORT_LEN_MAX: usize = 4 * 1024;
@@ -52,15 +50,8 @@ struct StreamParams {
 
 async fn open_stream(
     State(app): State<Arc<App>>,
-    uri: Uri,
-    headers: HeaderMap,
-    params: Result<Params<StreamParams>, ApiError>,
+    Params(params): Params<StreamParams>,
 ) -> Result<Response, ApiError> {
-    let target = uri.path_and_query().map_or("", |target| target.as_str());
-    require_signature(&headers, |given| {
-        app.push_key.verifies_head("GET", target, given)
-    })?;
-    let Params(params) = params?;
     let position = position_of(&params)?;
     let source = app.push_source();
     let head = head_of(app.store.config_head().await?);
@@ -105,32 +96,10 @@ async fn take_report(
     State(app): State<Arc<App>>,
     request: Request,
 ) -> Result<StatusCode, ApiError> {
-    let report: ConfigReport = read_signed(&app, request, REPORT_LEN_MAX).await?;
+    let report: ConfigReport = read_from_node(&app, request, REPORT_LEN_MAX).await?;
     app.hub.take_report(report);
     app.propagation.take_from(&app.hub);
     Ok(StatusCode::NO_CONTENT)
-}
-
-/// Reads a JSON body of at most `len_max` bytes, if a node has signed it with the frame key.
-pub(super) async fn read_signed<T: DeserializeOwned>(
-    app: &App,
-    request: Request,
-    len_max: usize,
-) -> Result<T, ApiError> {
-    let headers = request.headers().clone();
-    let bytes = read_body(request, len_max).await?;
-    require_signature(&headers, |given| app.push_key.verifies(&bytes, given))?;
-    read_json(&bytes, |_| Vec::new())
-}
-
-fn require_signature(headers: &HeaderMap, is_valid: impl Fn(&str) -> bool) -> Result<(), ApiError> {
-    let given = headers.get(SIGNATURE).and_then(|value| value.to_str().ok());
-    match given {
-        Some(given) if is_valid(given) => Ok(()),
-        Some(_) | None => Err(ApiError::unauthenticated(
-            "the signature of a node is needed",
-        )),
-    }
 }
 
 fn position_of(params: &StreamParams) -> Result<Position, ApiError> {

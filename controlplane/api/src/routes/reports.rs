@@ -13,7 +13,7 @@ use tessera_tenancy::{Report, ReportBatch};
 use crate::app::App;
 use crate::converting;
 use crate::error::ApiError;
-use crate::routes::push::read_signed;
+use crate::routing::node_channel::read_from_node;
 
 pub(crate) fn router() -> Router<Arc<App>> {
     Router::new().route("/internal/v1/reports", post(take_reports))
@@ -24,7 +24,7 @@ async fn take_reports(
     State(app): State<Arc<App>>,
     request: Request,
 ) -> Result<StatusCode, ApiError> {
-    let batch: ReportBatch = read_signed(&app, request, ReportBatch::BYTES_MAX).await?;
+    let batch: ReportBatch = read_from_node(&app, request, ReportBatch::BYTES_MAX).await?;
     let count = batch.reports.len();
     if count > ReportBatch::REPORTS_MAX {
         let max = ReportBatch::REPORTS_MAX;

@@ -2,7 +2,7 @@
 
 use std::panic::AssertUnwindSafe;
 use std::pin::pin;
-use std::sync::{Arc, Once};
+use std::sync::Arc;
 
 use axum::extract::rejection::RawPathParamsRejection;
 use axum::extract::{RawPathParams, Request, State};
@@ -13,9 +13,9 @@ use futures_util::FutureExt as _;
 use tessera_api_types::ErrorCode;
 use tessera_api_types::headers::{PROBLEM_JSON, REQUEST_ID};
 use tessera_api_types::worker::POLL_PATH;
+use tessera_channel::Encryptor;
 use tessera_http_server::Peer;
-use tessera_tenancy::{FrameKey, encode_hex};
-use tokio::sync::Semaphore;
+use tessera_tenancy::encode_hex;
 use tokio::time::Instant;
 use tracing::Instrument as _;
 
@@ -26,6 +26,7 @@ use crate::error::ApiError;
 use crate::input::precondition::check_if_none_match;
 use crate::quote::shortened;
 use crate::random::random_bytes;
+use crate::routing::node_channel;
 use crate::routing::query_routes::OriginalUri;
 use crate::telemetry::request_log::{RequestLog, RequestOrigin, RequestSubject};
 use crate::time_limits::DatabaseDeadline;
@@ -121,8 +122,8 @@ pub(crate) async fn no_method(State(app): State<Arc<App>>, request: Request) -> 
 }
 
 async fn bounded(app: &App, about: &RequestSubject, mut request: Request, next: Next) -> Response {
-    let permits = match permits_for(app, &request).and_then(RequestPermits::try_acquire) {
-        Ok(permits) => permits,
+    let (permits, encryptor) = match admit(app, &mut request) {
+        Ok(admitted) => admitted,
         Err(refused) => return refused.into_response(),
     };
     request.extensions_mut().insert(permits.clone());
@@ -139,36 +140,33 @@ async fn bounded(app: &App, about: &RequestSubject, mut request: Request, next: 
     };
     permits.release();
     // The panic hook has logged it.
-    outcome.unwrap_or_else(|_| ApiError::internal().into_response())
+    let response = outcome.unwrap_or_else(|_| ApiError::internal().into_response());
+    match encryptor {
+        Some(encryptor) => node_channel::encrypt(response, encryptor),
+        None => response,
+    }
 }
 
 /// Strangers who never send their bodies must not keep nodes out. So nodes have their own permits, and prove themselves in the head.
-fn permits_for<'a>(app: &'a App, request: &Request) -> Result<&'a Arc<Semaphore>, ApiError> {
-    let (method, uri) = (request.method(), request.uri());
-    if !uri.path().starts_with("/internal/") || uri.path() == BACKUPS_PATH {
-        return Ok(&app.requests);
-    }
-    if uri.path() == POLL_PATH {
-        return require_worker(app, request.headers()).map(|()| &app.signed_node_requests);
-    }
-    let target = uri.path_and_query().map_or("", |target| target.as_str());
-    let signature = request.headers().get(FrameKey::HEAD_SIGNATURE_HEADER);
-    let verifies = |given: &str| app.push_key.verifies_head(method.as_str(), target, given);
-    match signature.map(|given| given.to_str().is_ok_and(verifies)) {
-        Some(true) => Ok(&app.signed_node_requests),
-        Some(false) => Err(ApiError::unauthenticated(
-            "the node's key is not in the push.key of this control plane",
-        )),
-        None => Err(unsigned()),
-    }
-}
-
-fn unsigned() -> ApiError {
-    const DETAIL: &str = "the signature of a node is needed; a node that sends none is too old for this control plane, so upgrade it";
-    // A node logs only the status. Anybody can send such requests, so they must not fill the log.
-    static LOGGED: Once = Once::new();
-    LOGGED.call_once(|| tracing::warn!("a request to a path of nodes is refused: {DETAIL}"));
-    ApiError::unauthenticated(DETAIL)
+///
+/// Also returns what encrypts the response to a node.
+fn admit(
+    app: &App,
+    request: &mut Request,
+) -> Result<(RequestPermits, Option<Encryptor>), ApiError> {
+    let path = request.uri().path();
+    let (permits, encryptor) = if !path.starts_with("/internal/") || path == BACKUPS_PATH {
+        (&app.requests, None)
+    } else if path == POLL_PATH {
+        require_worker(app, request.headers())?;
+        (&app.signed_node_requests, None)
+    } else {
+        (
+            &app.signed_node_requests,
+            node_channel::accept(app, request)?,
+        )
+    };
+    Ok((RequestPermits::try_acquire(permits)?, encryptor))
 }
 
 /// Refuses a request that lacks the token of the workers of integrations.

@@ -67,11 +67,99 @@ fn the_newest_has_the_most_restores_and_then_the_highest_revision() {
 }
 
 #[test]
-fn a_serving_node_does_not_copy_each_change_of_a_peer_that_has_the_control_plane() {
-    let mut peer = answering(&node(&[9]));
-    peer.status.as_mut().unwrap().is_control_plane_down = false;
-    assert_eq!(wanted(&node(&[5]), &[peer], Admission::Open), None);
-    assert_eq!(wanted(&node(&[5]), &[peer], Admission::Closed), Some(9));
+fn a_serving_node_follows_a_peer_that_has_the_control_plane_also_back_to_a_restored_database() {
+    for (revisions, expected) in [(&[9][..], 9), (&[9, 3], 3)] {
+        let mut peer = answering(&node(revisions));
+        peer.status.as_mut().unwrap().is_control_plane_down = false;
+        assert_eq!(
+            wanted(&node(&[5]), &[peer], Admission::Open),
+            Some(expected)
+        );
+    }
+}
+
+/// A partial configuration that has copied ACME.
+fn ephemeral_beside(source: &Config) -> Config {
+    let config = open(&MemoryDisk::new());
+    config.make_partial();
+    config.start_at(source.recent_points(1)[0]);
+    let start = config.missing_page(ACME).unwrap();
+    let page = source.read_page(ACME, start, &config.recent_points(1));
+    config.store_page(page.unwrap()).unwrap();
+    config
+}
+
+/// Applies the changes in one write.
+fn push(config: &Config, bodies: Vec<(TenantId, ChangeBody)>) {
+    let head = config.position().1.0;
+    let mut stream = Stream::open(config, head);
+    stream.send(changes(head, bodies)).unwrap();
+}
+
+fn follow(from: &Config, to: &Config) -> Result<(), CopyError> {
+    to.apply_changes(&from.read_changes(&to.recent_points(8))?)
+}
+
+fn accepts_device(config: &Config) -> bool {
+    config.credential_by_key_id(key_id(1)).is_some()
+}
+
+#[test]
+fn a_revocation_passes_from_node_to_node_whether_they_are_permanent_or_ephemeral() {
+    let (first, last) = (node(&[9, 5]), node(&[5]));
+    let ephemeral = ephemeral_beside(&first);
+    assert!(accepts_device(&ephemeral));
+    push(&first, vec![set_tenant(GLOBEX, "globex")]);
+    push(&first, vec![remove_credential(ACME, 1)]);
+    for (from, to) in [(&first, &ephemeral), (&ephemeral, &last)] {
+        assert_eq!(wanted(to, &[answering(from)], Admission::Open), Some(7));
+        let told = Told::by(to);
+        follow(from, to).unwrap();
+        assert!(!accepts_device(to));
+        assert!(told.events.lock().contains(&"-1".to_owned()));
+        assert_eq!(to.version(), first.version());
+    }
+    assert!(last.tenant(GLOBEX).is_some());
+}
+
+#[test]
+fn changes_are_taken_only_if_they_continue_what_is_applied() {
+    let source = node(&[5]);
+    let both = vec![set_tenant(GLOBEX, "globex"), remove_credential(ACME, 1)];
+    push(&source, both);
+    for (slug, is_continued) in [("globex", true), ("lost-in-a-failover", false)] {
+        let own = node(&[5]);
+        push(&own, vec![set_tenant(GLOBEX, slug)]);
+        assert_eq!(follow(&source, &own).is_ok(), is_continued);
+        assert_eq!(accepts_device(&own), !is_continued);
+    }
+    let far_behind = follow(&source, &node(&[4]));
+    assert!(matches!(far_behind, Err(CopyError::MayDiffer)));
+}
+
+#[test]
+fn an_ephemeral_node_takes_a_snapshot_if_its_peer_has_restarted() {
+    let disk = MemoryDisk::new();
+    let source = node_on(&disk, &[5]);
+    let ephemeral = ephemeral_beside(&source);
+    push(&source, vec![remove_credential(ACME, 1)]);
+    let source = open(&disk);
+    assert!(follow(&source, &ephemeral).is_err());
+    copy(&source, &ephemeral);
+    assert!(!accepts_device(&ephemeral) && ephemeral.tenant(ACME).is_some());
+    assert_eq!(ephemeral.version(), source.version());
+}
+
+#[test]
+fn an_ephemeral_node_is_no_part_of_a_majority() {
+    let source = node(&[5]);
+    let silent = Peer {
+        status: None,
+        ..answering(&source)
+    };
+    let peers = [answering(&source), silent];
+    let compared = ephemeral_beside(&source).compare(&peers, Admission::Closed);
+    assert_eq!(compared.unwrap(), Comparison::Undecided);
 }
 
 #[test]

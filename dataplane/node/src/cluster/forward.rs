@@ -15,6 +15,7 @@ use tokio::time::timeout;
 use tokio_util::sync::CancellationToken;
 
 use super::view::ClusterView;
+use crate::config_gate::ConfigGate;
 
 /// How long the TLS handshake of a stream may take.
 const HANDSHAKE_MAX: Duration = Duration::from_secs(2);
@@ -24,6 +25,7 @@ const OPENING_MAX: usize = 256;
 /// Has the front end forward connections. The future takes those of other nodes, until it is dropped.
 pub(super) fn start(
     view: ClusterView,
+    gate: ConfigGate,
     link: Link,
     membership: &Membership,
     frontend: Frontend,
@@ -31,6 +33,7 @@ pub(super) fn start(
     let (mut streams, members) = (link.streams(), membership.members());
     let network = Arc::new(LinkStreams {
         view,
+        gate,
         link,
         members,
     });
@@ -61,6 +64,7 @@ pub(super) fn start(
 #[derive(Debug)]
 struct LinkStreams {
     view: ClusterView,
+    gate: ConfigGate,
     link: Link,
     members: watch::Receiver<Arc<[MemberStatus]>>,
 }
@@ -71,7 +75,8 @@ impl ForwardingNetwork for LinkStreams {
     }
 
     fn serves(&self, tenant: TenantId) -> bool {
-        self.view.serves(tenant)
+        // The layout shows a closed gate only a round later, and never for a spread tenant.
+        self.gate.is_open() && self.view.serves(tenant)
     }
 
     fn draining(&self) -> &CancellationToken {

@@ -34,8 +34,7 @@ pub(super) struct Serving {
     pub(super) config: Config,
     pub(super) frontend: Frontend,
     pub(super) acceptance: Acceptance,
-    /// `None`: the node is ephemeral.
-    pub(super) gate: Option<ConfigGate>,
+    pub(super) gate: ConfigGate,
     pub(super) load: DevicesLoad,
     pub(super) probe: DiskProbe,
     /// Cancelled when the node begins to stop.
@@ -158,11 +157,7 @@ impl Serving {
             false => PlacementGroups::NONE,
         };
         let has_ranges = ready != PlacementGroups::NONE;
-        match self
-            .gate
-            .as_ref()
-            .is_none_or(|gate| gate.admits(has_ranges))
-        {
+        match self.gate.admits(has_ranges) {
             true => ready,
             false => PlacementGroups::NONE,
         }

@@ -6,7 +6,7 @@ use std::collections::BTreeSet;
 use std::path::PathBuf;
 use std::time::Duration;
 
-use reqwest::{Response, StatusCode};
+use reqwest::StatusCode;
 use serde_json::{Value, json};
 use tessera_cluster::{Membership, Standing};
 use tessera_config::Config;
@@ -19,7 +19,7 @@ use tokio::time::sleep;
 use tracing::warn;
 
 use super::pauses_up_to;
-use super::{ControlPlane, nonce};
+use super::{ControlPlane, RequestError, Response, nonce};
 use crate::acceptance::{Acceptance, LastResponse, Verdict};
 use crate::cluster::Quorums;
 use crate::cluster::layout::level_of;
@@ -34,12 +34,14 @@ const RESPONSE_TIMEOUT: Duration = Duration::from_secs(2);
 #[derive(Debug, thiserror::Error)]
 pub(crate) enum CheckInError {
     #[error("{}", with_causes(.0))]
-    Http(#[from] reqwest::Error),
+    Request(#[from] RequestError),
     #[error("the control plane answers {0}")]
     Status(StatusCode),
-    #[error("the control plane has another push.key: this node's keys have the fingerprints {0:?}")]
+    #[error(
+        "the control plane has another push.key: this node's keys have the fingerprints {0:?}. Or it is older than this node, and must be upgraded first"
+    )]
     PushKey(Vec<KeyFingerprint>),
-    #[error("the response is too long, or belongs to another check-in")]
+    #[error("the response belongs to another check-in")]
     NotOurs,
     #[error("the response cannot be read: {0}")]
     Malformed(#[from] serde_json::Error),
@@ -48,31 +50,13 @@ pub(crate) enum CheckInError {
 }
 
 /// `None`: the version of the control plane does not know the request.
-async fn signed_body(
-    mut response: Response,
-    key: &FrameKey,
-) -> Result<Option<Vec<u8>>, CheckInError> {
+async fn body_of(response: Response, key: &FrameKey) -> Result<Option<Vec<u8>>, CheckInError> {
     match response.status() {
-        StatusCode::OK => {}
-        StatusCode::NOT_FOUND => return Ok(None),
-        StatusCode::UNAUTHORIZED => {
-            return Err(CheckInError::PushKey(key.short_fingerprints()));
-        }
-        status => return Err(CheckInError::Status(status)),
+        StatusCode::OK => Ok(Some(response.body(CheckIn::BYTES_MAX).await?)),
+        StatusCode::NOT_FOUND => Ok(None),
+        StatusCode::UNAUTHORIZED => Err(CheckInError::PushKey(key.short_fingerprints())),
+        status => Err(CheckInError::Status(status)),
     }
-    let signature = response.headers().get(FrameKey::SIGNATURE_HEADER).cloned();
-    let mut body = Vec::new();
-    while let Some(chunk) = response.chunk().await? {
-        body.extend_from_slice(&chunk);
-        if body.len() > CheckIn::BYTES_MAX {
-            return Err(CheckInError::NotOurs);
-        }
-    }
-    let signature = signature.as_ref().and_then(|text| text.to_str().ok());
-    if !signature.is_some_and(|text| key.verifies(&body, text)) {
-        return Err(CheckInError::PushKey(key.short_fingerprints()));
-    }
-    Ok(Some(body))
 }
 
 impl ControlPlane {
@@ -80,8 +64,8 @@ impl ControlPlane {
     pub(crate) async fn knows_nodes(&self) -> Result<bool, CheckInError> {
         let nonce = nonce().map_err(CheckInError::Random)?;
         let request = json!({ "nonce": nonce });
-        let sent = self.post_signed("/internal/v1/knows-nodes", &request, RESPONSE_TIMEOUT);
-        let body = signed_body(sent.await?, &self.key).await?;
+        let sent = self.post("/internal/v1/knows-nodes", &request, RESPONSE_TIMEOUT);
+        let body = body_of(sent.await?, &self.key).await?;
         let body = body.ok_or(CheckInError::Status(StatusCode::NOT_FOUND))?;
         let response: Value = serde_json::from_slice(&body)?;
         let knows_nodes = response["knows_nodes"].as_bool();
@@ -148,10 +132,10 @@ impl CheckInClient {
         last: Option<&LastResponse>,
     ) -> Result<Option<CheckInResponse>, CheckInError> {
         let (request, key) = (self.request(last)?, &self.control_plane.key);
-        let sent =
-            self.control_plane
-                .post_signed("/internal/v1/check-in", &request, RESPONSE_TIMEOUT);
-        let Some(body) = signed_body(sent.await?, key).await? else {
+        let sent = self
+            .control_plane
+            .post("/internal/v1/check-in", &request, RESPONSE_TIMEOUT);
+        let Some(body) = body_of(sent.await?, key).await? else {
             return Ok(None);
         };
         let response: CheckInResponse = serde_json::from_slice(&body)?;

@@ -48,14 +48,6 @@ impl Endpoint {
             "http" => Some(Vec::new()),
             _ => return Err(invalid()),
         };
-        let host = parsed.host_str().unwrap_or_default();
-        if parsed.scheme() == "http" && !is_this_machine(host) {
-            tracing::warn!(
-                url,
-                "the configuration crosses the network in plain text: give the control plane a certificate \
-                 (--tls-listen), and name it as https://…"
-            );
-        }
         Ok(Self {
             url: url.trim_end_matches('/').to_owned(),
             authorities,
@@ -106,11 +98,6 @@ fn read_authorities(path: &Path) -> Result<Vec<Certificate>, ControlPlaneError> 
         .iter()
         .flat_map(|der| Certificate::from_der(der))
         .collect())
-}
-
-fn is_this_machine(host: &str) -> bool {
-    let address = host.trim_matches(['[', ']']).parse::<std::net::IpAddr>();
-    host == "localhost" || address.is_ok_and(|address| address.is_loopback())
 }
 
 #[cfg(test)]

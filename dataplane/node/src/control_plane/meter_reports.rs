@@ -47,9 +47,7 @@ impl MeterReportSender {
                 () = stop.cancelled() => return Err(ReportError::Stopping),
             }
             report.sent_at = date() / 1_000;
-            let sent = self
-                .control_plane
-                .post_signed(PATH, &report, RESPONSE_TIMEOUT);
+            let sent = self.control_plane.post(PATH, &report, RESPONSE_TIMEOUT);
             match sent.await.map(|response| response.status()) {
                 Ok(StatusCode::NO_CONTENT) => {
                     self.attempts.note_success();
@@ -73,20 +71,21 @@ mod tests {
 
     use axum::Router;
     use axum::body::Bytes;
+    use axum::http::HeaderMap;
     use axum::routing::post;
     use parking_lot::Mutex;
     use tessera_tenancy::{FrameKey, MeterSourceId};
     use tokio::net::TcpListener;
 
     use super::*;
-    use crate::control_plane::Endpoint;
+    use crate::control_plane::{Endpoint, posted};
 
     #[tokio::test]
     async fn a_report_is_repeated_with_the_present_date_until_it_is_accepted_or_refused() {
         let seen = Arc::new(Mutex::new(Vec::new()));
         let seen_by_route = Arc::clone(&seen);
-        let respond = async move |body: Bytes| {
-            let report: MeterReport = serde_json::from_slice(&body).unwrap();
+        let respond = async move |headers: HeaderMap, body: Bytes| {
+            let report: MeterReport = posted(PATH, &headers, &body);
             let mut seen = seen_by_route.lock();
             seen.push((report.number, report.sent_at));
             StatusCode::from_u16([404, 400, 204, 422, 503, 204][seen.len() - 1]).unwrap()

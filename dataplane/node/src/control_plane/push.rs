@@ -18,7 +18,7 @@ use tracing::{info, warn};
 
 use super::endpoint::tls_problem;
 use super::pauses_up_to;
-use super::{Attempts, ControlPlane, nonce};
+use super::{Attempts, ControlPlane, RequestError, Response, nonce};
 use crate::config_gate::ConfigGate;
 
 /// A stream without data for this long has failed: the control plane sends something every second.
@@ -41,11 +41,13 @@ type StreamFailure = Result<Infallible, PushStreamError>;
 #[derive(Debug, thiserror::Error)]
 pub(crate) enum PushStreamError {
     #[error("control plane not reachable: {0}")]
-    Http(#[from] reqwest::Error),
+    Request(#[from] RequestError),
     #[error("control plane answered {0}")]
     Status(StatusCode),
     #[error("the stream ended")]
     Ended,
+    #[error("another node has brought newer changes than the stream")]
+    Overtaken,
     #[error("the stream was silent for {SILENCE_MAX:?}")]
     Silent,
     #[error("a line longer than {} bytes", Frame::LINE_BYTES_MAX)]
@@ -107,6 +109,11 @@ impl PushClient {
         self.problem.clone()
     }
 
+    /// The control plane that it follows.
+    pub(crate) fn control_plane(&self) -> ControlPlane {
+        self.control_plane.clone()
+    }
+
     /// The gate that this client opens when it has all that the control plane has.
     pub(crate) fn gate(&self) -> ConfigGate {
         self.gate.clone()
@@ -140,7 +147,7 @@ impl PushClient {
 
     /// Logs why the stream ended. A problem that an operator must solve is logged as a warning, once.
     fn note(&self, error: &PushStreamError) {
-        if let PushStreamError::Http(http) = error
+        if let PushStreamError::Request(RequestError::Http(http)) = error
             && let Some(problem) = tls_problem(http)
         {
             return self.warn_once(format!("no TLS with the control plane: {problem}"));
@@ -150,7 +157,8 @@ impl PushClient {
             PushStreamError::Status(status) if status.is_client_error() => {
                 self.warn_once(error.to_string());
             }
-            PushStreamError::Http(_)
+            PushStreamError::Request(_)
+            | PushStreamError::Overtaken
             | PushStreamError::Status(_)
             | PushStreamError::Ended
             | PushStreamError::Silent
@@ -170,13 +178,22 @@ impl PushClient {
     /// One stream, from its request to its end.
     async fn follow(&mut self) -> StreamFailure {
         let nonce = nonce().map_err(PushStreamError::Random)?;
-        let turn = self.gate.writer_turn().await;
+        // A control plane that does not answer must not keep this node from asking its peers.
+        let asked_at = self.config.history_point();
         let response = self.open(&nonce).await?;
+        let turn = self.gate.writer_turn().await;
+        if self.config.history_point() != asked_at {
+            return Err(PushStreamError::Overtaken);
+        }
         let mut stream = PushStream::new(&self.config, self.control_plane.key.clone(), nonce);
         let (mut received, mut reader) = spawn_reader(response);
         self.acknowledge().await;
         loop {
-            let Some(lines) = next_lines(&mut received).await else {
+            let lines = tokio::select! {
+                lines = next_lines(&mut received) => lines,
+                () = turn.until_dismissed() => return Err(PushStreamError::Overtaken),
+            };
+            let Some(lines) = lines else {
                 let end = reader.join_next().await.ok_or(PushStreamError::Ended)?;
                 return end.map_err(PushStreamError::Apply)?;
             };
@@ -200,7 +217,7 @@ impl PushClient {
         }
     }
 
-    async fn open(&self, nonce: &str) -> Result<reqwest::Response, PushStreamError> {
+    async fn open(&self, nonce: &str) -> Result<Response, PushStreamError> {
         let (timeline, revision) = self.config.position();
         let text = |id: Option<String>| id.unwrap_or_default();
         let path = format!(
@@ -210,7 +227,7 @@ impl PushClient {
             text(timeline.map(|id| id.to_string())),
             text(self.config.history_point().change.map(|id| id.to_string())),
         );
-        let request = self.control_plane.get_signed(&path);
+        let request = self.control_plane.get(&path);
         let response = tokio::time::timeout(SILENCE_MAX, request)
             .await
             .map_err(|_elapsed| PushStreamError::Silent)??;
@@ -237,7 +254,7 @@ impl PushClient {
         let path = "/internal/v1/push/applied";
         let sent = self
             .control_plane
-            .post_signed(path, &report, ACKNOWLEDGE_TIMEOUT)
+            .post(path, &report, ACKNOWLEDGE_TIMEOUT)
             .await;
         match sent {
             Ok(_response) => self.acknowledgements.note_success(),
@@ -265,13 +282,13 @@ impl PushProblem {
 }
 
 /// Reads lines in a task, which ends when its set is dropped.
-fn spawn_reader(response: reqwest::Response) -> (mpsc::Receiver<String>, JoinSet<StreamFailure>) {
+fn spawn_reader(response: Response) -> (mpsc::Receiver<String>, JoinSet<StreamFailure>) {
     let ((lines, received), mut reader) = (mpsc::channel(LINES_AHEAD), JoinSet::new());
     reader.spawn(read_lines(response, lines));
     (received, reader)
 }
 
-async fn read_lines(mut response: reqwest::Response, lines: mpsc::Sender<String>) -> StreamFailure {
+async fn read_lines(mut response: Response, lines: mpsc::Sender<String>) -> StreamFailure {
     let mut pending = Vec::new();
     loop {
         let chunk = tokio::time::timeout(SILENCE_MAX, response.chunk())

@@ -140,9 +140,9 @@ impl ReportSender {
         loop {
             // The usage that another cluster measures would replace the true one.
             self.acceptance.until(Verdict::is_member).await;
-            let sent =
-                self.control_plane
-                    .post_signed("/internal/v1/reports", batch, RESPONSE_TIMEOUT);
+            let sent = self
+                .control_plane
+                .post("/internal/v1/reports", batch, RESPONSE_TIMEOUT);
             match sent.await.map(|response| response.status()) {
                 Ok(status) if status.is_success() => {
                     self.attempts.note_success();

@@ -10,9 +10,9 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use reqwest::{Response, StatusCode};
+use reqwest::StatusCode;
 use tessera_tenancy::{
-    FrameKey, NodeId, NodeRequest, NodeResponse, RequestBatch, RequestPoll, ResponseEnvelope,
+    NodeId, NodeRequest, NodeResponse, RequestBatch, RequestPoll, ResponseEnvelope,
 };
 use tokio::sync::Semaphore;
 use tokio::time::sleep;
@@ -21,7 +21,7 @@ use tokio_util::task::TaskTracker;
 use tracing::debug;
 
 use super::pauses_up_to;
-use super::{ControlPlane, nonce};
+use super::{ControlPlane, RequestError, nonce};
 
 /// Requests that are handled at once. While there are so many, no more are fetched.
 const HANDLED_MAX: usize = RequestBatch::REQUESTS_MAX;
@@ -41,12 +41,12 @@ const RETRY_MAX: Duration = Duration::from_secs(5);
 #[derive(Debug, thiserror::Error)]
 enum PollError {
     #[error("control plane not reachable: {0}")]
-    Http(#[from] reqwest::Error),
+    Request(#[from] RequestError),
     #[error("control plane answered {0}")]
     Status(StatusCode),
     #[error("control plane has not answered within {SILENCE_MAX:?}")]
     Silent,
-    #[error("the requests are not signed, or belong to another poll")]
+    #[error("the requests belong to another poll")]
     NotOurs,
     #[error("the requests cannot be read: {0}")]
     Malformed(#[from] serde_json::Error),
@@ -114,24 +114,13 @@ impl<H: RequestHandler> RequestPoller<H> {
         };
         let sent = self
             .control_plane
-            .post_signed("/internal/v1/questions", &poll, POLL_TIMEOUT);
+            .post("/internal/v1/questions", &poll, POLL_TIMEOUT);
         let response = tokio::time::timeout(SILENCE_MAX, sent).await;
-        let mut response = response.map_err(|_elapsed| PollError::Silent)??;
+        let response = response.map_err(|_elapsed| PollError::Silent)??;
         if response.status() != StatusCode::OK {
             return Err(PollError::Status(response.status()));
         }
-        let signature = response.headers().get(FrameKey::SIGNATURE_HEADER).cloned();
-        let mut body = Vec::new();
-        while let Some(chunk) = response.chunk().await? {
-            body.extend_from_slice(&chunk);
-            if body.len() > RequestBatch::BYTES_MAX {
-                return Err(PollError::NotOurs);
-            }
-        }
-        let signature = signature.as_ref().and_then(|text| text.to_str().ok());
-        if !signature.is_some_and(|text| self.control_plane.key.verifies(&body, text)) {
-            return Err(PollError::NotOurs);
-        }
+        let body = response.body(RequestBatch::BYTES_MAX).await?;
         let batch: RequestBatch = serde_json::from_slice(&body)?;
         if batch.nonce != poll.nonce {
             return Err(PollError::NotOurs);
@@ -147,11 +136,13 @@ impl<H: RequestHandler> RequestPoller<H> {
         };
         let mut pauses = pauses_up_to(RETRY_MAX);
         for attempt in 1..=RESPONSE_ATTEMPTS {
-            let sent =
-                self.control_plane
-                    .post_signed("/internal/v1/answers", &envelope, RESPONSE_TIMEOUT);
-            let Err(error) = sent.await.and_then(Response::error_for_status) else {
-                return;
+            let sent = self
+                .control_plane
+                .post("/internal/v1/answers", &envelope, RESPONSE_TIMEOUT);
+            let error = match sent.await.map(|response| response.status()) {
+                Ok(status) if status.is_success() => return,
+                Ok(status) => PollError::Status(status),
+                Err(error) => error.into(),
             };
             debug!(node = %self.node, %error, attempt, "a response is not delivered");
             if attempt < RESPONSE_ATTEMPTS {
@@ -167,7 +158,7 @@ mod tests {
 
     use axum::Router;
     use axum::routing::post;
-    use tessera_tenancy::{NodeRequestId, NodeRequestKind};
+    use tessera_tenancy::{FrameKey, NodeRequestId, NodeRequestKind};
 
     use super::*;
     use crate::control_plane::Endpoint;
@@ -202,7 +193,7 @@ mod tests {
         for (failures, expected_posts) in [(0, 1), (1, 2), (usize::MAX, RESPONSE_ATTEMPTS)] {
             let [posts, handled] = [(); 2].map(|()| Arc::new(AtomicUsize::new(0)));
             let counted = Arc::clone(&posts);
-            let balancer = post(async move |_body: String| {
+            let balancer = post(async move |_body: axum::body::Bytes| {
                 let fails = counted.fetch_add(1, Ordering::Relaxed) < failures;
                 if fails {
                     StatusCode::BAD_GATEWAY

@@ -32,7 +32,7 @@ pub(super) async fn ask<T: DeserializeOwned>(
     request: &Request,
 ) -> Result<T, StepError> {
     let lane = match request {
-        Request::Page { .. } | Request::Snapshot(_) => Lane::Bulk,
+        Request::Page { .. } | Request::Changes { .. } | Request::Snapshot(_) => Lane::Bulk,
         Request::Status | Request::Version | Request::LargeTenants | Request::Resolve { .. } => {
             Lane::Messages
         }

@@ -57,6 +57,8 @@ impl CopySource {
     fn respond(&self, request: &[u8]) -> Bytes {
         match serde_json::from_slice(request) {
             Ok(Request::LargeTenants) => encode(self.large_tenants()),
+            Ok(Request::Version) => encode(Ok::<_, CopyError>(self.peer_status())),
+            Ok(Request::Changes { points }) => encode(self.config.read_changes(&points)),
             Ok(_) if self.config.is_partial() => {
                 encode(Err::<(), _>("the node has only some tenants"))
             }
@@ -67,7 +69,6 @@ impl CopySource {
                 start,
                 points,
             }) => encode(self.config.read_page(tenant, start, &points)),
-            Ok(Request::Version) => encode(Ok::<_, CopyError>(self.peer_status())),
             Ok(Request::Snapshot(request)) => encode(self.config.read_snapshot_page(request)),
             Err(unknown) => encode(Err::<(), _>(unknown)),
         }

@@ -28,6 +28,8 @@ pub(super) enum Request {
     },
     /// The response is a [`PeerStatus`](tessera_config::PeerStatus).
     Version,
+    /// The response is a [`ChangesPage`](tessera_config::ChangesPage).
+    Changes { points: Vec<AppliedPoint> },
     /// The response is a [`SnapshotPage`](tessera_config::SnapshotPage).
     Snapshot(SnapshotRequest),
 }
@@ -69,7 +71,7 @@ impl Fingerprints {
 mod tests {
     use serde::de::DeserializeOwned;
     use serde_json::{Value, json};
-    use tessera_config::{CopyPage, PeerStatus, Resolved, SnapshotPage};
+    use tessera_config::{ChangesPage, CopyPage, PeerStatus, Resolved, SnapshotPage};
 
     use super::*;
 
@@ -114,5 +116,14 @@ mod tests {
             &json!({"version": version, "is_control_plane_down": true}),
         );
         assert_reads_back::<SnapshotPage>(&json!({"tenants": [[tenant, []]], "next": cursor}));
+    }
+
+    #[test]
+    fn changes_between_peers_have_the_form_of_level_7() {
+        let id = "11".repeat(16);
+        let point = json!({"timeline": id, "revision": 7, "change": id});
+        assert_reads_back::<Request>(&json!({"changes": {"points": [point]}}));
+        let end = json!({"point": point, "restores": 2});
+        assert_reads_back::<ChangesPage>(&json!({"after": point, "changes": [], "end": end}));
     }
 }

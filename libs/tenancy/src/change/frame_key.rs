@@ -84,6 +84,14 @@ impl FrameKey {
         self.verifies(&request_head(method, target), signature)
     }
 
+    /// A secret for this context from each key, that of the signing key first. No signature shows any of them.
+    pub fn derive(&self, context: &[u8]) -> impl Iterator<Item = [u8; 32]> {
+        // No request and no JSON, which are all that is signed, begins like this.
+        let text = [b"derived\0", context].concat();
+        let keys = std::iter::once(&self.current).chain(&self.others);
+        keys.map(move |key| mac(key, &text))
+    }
+
     /// A name for each key, for operators.
     pub fn short_fingerprints(&self) -> Vec<KeyFingerprint> {
         let keys = std::iter::once(&self.current).chain(&self.others);

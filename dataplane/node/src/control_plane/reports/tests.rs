@@ -11,7 +11,7 @@ use tessera_tenancy::{FrameKey, Revision, TenantId};
 use tokio::net::TcpListener;
 
 use super::*;
-use crate::control_plane::Endpoint;
+use crate::control_plane::{Endpoint, posted};
 
 const KEY: [u8; 32] = [7; 32];
 
@@ -23,9 +23,7 @@ struct Control {
 }
 
 async fn take(State(control): State<Control>, headers: HeaderMap, body: Bytes) -> StatusCode {
-    let signature = headers["x-tessera-signature"].to_str().unwrap();
-    assert!(FrameKey::from_bytes(KEY).verifies(&body, signature));
-    let batch = serde_json::from_slice(&body).unwrap();
+    let batch = posted("/internal/v1/reports", &headers, &body);
     control.batches.lock().push(batch);
     let status = control.statuses.lock().pop_front();
     status.unwrap_or(StatusCode::NO_CONTENT)
