@@ -161,10 +161,15 @@ def make_real(path: str, body: dict[str, Any]) -> None:
     if path.endswith("/policies/test"):
         body.clear()
         body.update(credential="sensor-7", action="connect")
+    is_login = resource in ("credential", "credentials", "token-issuers", "login-webhooks", "certificate-authorities")
     imported: list[dict[str, Any]] = body.get("credentials", [])
     for given in [body, *imported]:
         for name in PICKED:
             given.pop(name, None)
+        # A login has exactly one of the two.
+        given.pop("everything", None)
+        if is_login and not given.get("policy") and (given is not body or not imported):
+            given["everything"] = True
         if given is not body:
             given["password_hash"] = HASH
         statements: Any = (given.get("policy") or given).get("statements")

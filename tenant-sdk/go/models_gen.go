@@ -144,19 +144,20 @@ type AuditEntry struct {
 type Ban struct {
 	Versioned
 	ObjectInfo
-	// IP addresses, or networks such as `192.0.2.0/24`; at most 50.
+	// IP addresses, or networks such as `192.0.2.0/24`.
 	Addresses []string `json:"addresses,omitzero"`
-	// Whole client identifiers; at most 50.
+	// Whole client identifiers.
 	ClientIDs []string `json:"client_ids,omitzero"`
 	// When it ends, to the second; never if it is null or absent. A ban that has ended stays until it is deleted.
 	ExpiresAt time.Time `json:"expires_at,omitzero"`
 	// Why, for people; at most 256 characters. Devices are not told.
 	Reason string `json:"reason,omitzero"`
-	// Whole user names, without the tenant; at most 50.
+	// Whole user names, without the tenant.
 	Usernames []string `json:"usernames,omitzero"`
 }
 
-// BanPut is the body of PUT /v1/tenants/{tenant}/bans/{ban}. One of the three lists must have a value.
+// BanPut is the body of PUT /v1/tenants/{tenant}/bans/{ban}. One of the three lists must have a value. A list that is
+// absent or null keeps its values, and an empty one removes them.
 type BanPut struct {
 	// IP addresses, or networks such as `192.0.2.0/24`; at most 50.
 	Addresses []string `json:"addresses,omitzero"`
@@ -266,23 +267,29 @@ type CertificateAuthority struct {
 	ObjectInfo
 	// Its own certificate, in PEM form.
 	Certificate string `json:"certificate"`
-	// What its devices may do; everything in their tenant if it is null or absent.
+	// What its devices may do. A response has null for everything in their tenant. Once the tenant has a policy, a new one
+	// needs `policy`, `policy_name` or `everything`.
 	Policy *Policy `json:"policy,omitzero"`
 	// The name of a shared policy, in place of `policy`.
 	PolicyName string `json:"policy_name,omitzero"`
-	// What in a device's certificate is its user name; `common_name` if it is absent.
+	// What in a device's certificate is its user name. Default: `common_name`.
 	UsernameFrom CertificateField `json:"username_from,omitzero"`
 }
 
-// CertificateAuthorityPut is the body of PUT /v1/tenants/{tenant}/certificate-authorities/{certificate_authority}.
+// CertificateAuthorityPut is the body of PUT /v1/tenants/{tenant}/certificate-authorities/{certificate_authority}
+//
+// A field that is absent or null keeps what it had. Its default is only for a new one.
 type CertificateAuthorityPut struct {
 	// Its own certificate, in PEM form.
 	Certificate string `json:"certificate"`
-	// What its devices may do; everything in their tenant if it is null or absent.
+	// In place of `policy`: its devices may do everything in their tenant.
+	Everything *bool `json:"everything,omitzero"`
+	// What its devices may do. A response has null for everything in their tenant. Once the tenant has a policy, a new one
+	// needs `policy`, `policy_name` or `everything`.
 	Policy *Policy `json:"policy,omitzero"`
 	// The name of a shared policy, in place of `policy`.
 	PolicyName *string `json:"policy_name,omitzero"`
-	// What in a device's certificate is its user name; `common_name` if it is absent.
+	// What in a device's certificate is its user name. Default: `common_name`.
 	UsernameFrom CertificateField `json:"username_from,omitzero"`
 	// A certificate that the authority issued, whose common name is a verification code: it shows that the authority is
 	// yours. Needed whenever `certificate` is new.
@@ -530,7 +537,8 @@ type Credential struct {
 	LastUsedAt time.Time `json:"last_used_at,omitzero"`
 	// What the device sends as MQTT user name: `<tenant slug>.<username>`.
 	MQTTUsername string `json:"mqtt_username"`
-	// Its valid passwords that were chosen or imported, the newest first: at most two.
+	// Its password that was chosen or imported. One that was changed in version 0.5.0 or before may have two, the newest
+	// first.
 	Passwords []LivePassword `json:"passwords,omitzero"`
 	// What its devices may do; null is everything in their tenant.
 	Policy *Policy `json:"policy,omitzero"`
@@ -551,17 +559,21 @@ type Credential struct {
 type CredentialCreate struct {
 	// At most two client certificates: each in PEM form, or its SHA-256 fingerprint.
 	Certificates []string `json:"certificates,omitzero"`
+	// In place of `policy`: its devices may do everything in their tenant.
+	Everything *bool `json:"everything,omitzero"`
 	// At most 32 labels, with at most 2,048 bytes of names and values together.
 	Labels map[string]string `json:"labels,omitzero"`
 	// A password of your choice.
 	Password *Secret `json:"password,omitzero"`
 	// The hash of a password, in place of `password`: `$argon2id$…`, `$2b$…`, `$pbkdf2-sha512$…` or `$salted-sha512$…`.
 	PasswordHash *Secret `json:"password_hash,omitzero"`
-	// What its devices may do; everything in their tenant if it is null or absent.
+	// What its devices may do. Once the tenant has a policy, one of `policy`, `policy_name` and `everything` is required.
 	Policy *Policy `json:"policy,omitzero"`
 	// The name of a shared policy, in place of `policy`.
 	PolicyName *string `json:"policy_name,omitzero"`
-	// Whether it gets a generated secret. If this is absent, it gets one unless it has a password or a certificate.
+	// Whether it gets a generated secret. If this is absent, it gets one unless it has a password or a certificate. A
+	// credential with none of these gives its policy and labels to whoever proves its name to a certificate authority, a
+	// token issuer or a login webhook.
 	Secret *bool `json:"secret,omitzero"`
 	// How long the generated secret is.
 	SecretForm SecretForm `json:"secret_form,omitzero"`
@@ -580,13 +592,15 @@ type CredentialImport struct {
 type CredentialPatch struct {
 	// All client certificates that it accepts from now on.
 	Certificates []string `json:"certificates,omitzero"`
+	// In place of `policy`: its devices may do everything in their tenant.
+	Everything *bool `json:"everything,omitzero"`
 	// Labels to set, by name; one that is null is removed. Null removes all.
 	Labels Nullable[map[string]*string] `json:"labels,omitzero"`
-	// A new password. The one before stays valid until the next. Null ends all passwords.
+	// A new password. It ends the former one and its connections. Null only ends that.
 	Password Nullable[Secret] `json:"password,omitzero"`
 	// The hash of a new password, in place of `password`.
 	PasswordHash *Secret `json:"password_hash,omitzero"`
-	// Another policy, whole; null is everything in their tenant.
+	// Another policy, whole. Null says the same as `everything`.
 	Policy Nullable[Policy] `json:"policy,omitzero"`
 	// The name of a shared policy, in place of `policy`.
 	PolicyName *string `json:"policy_name,omitzero"`
@@ -1134,11 +1148,13 @@ type IdentityProviderPut struct {
 	// For people; the name unless given.
 	DisplayName *string `json:"display_name,omitzero"`
 	// Admits only accounts of these domains of Google Workspace, by the claim `hd`. A bound provider at Google needs one.
+	// If this is absent or null, they stay as they are. An empty list admits all.
 	HostedDomains []string `json:"hosted_domains,omitzero"`
 	// The `iss` of its ID tokens, letter for letter: an HTTPS address without a query. Its endpoints are read from
 	// `/.well-known/openid-configuration` below it.
 	Issuer string `json:"issuer"`
-	// Binds it to an organization: everybody who signs in through it joins that one as `viewer`, and reaches no other.
+	// Binds it to an organization: everybody who signs in through it joins that one as `viewer`, and reaches no other. If
+	// this is absent or null, it stays as it is. An empty text unbinds it.
 	Organization *string `json:"organization,omitzero"`
 	// Counts the addresses of newcomers as verified, whatever the provider says. Set it only if its users cannot choose
 	// their address. It has no effect on a bound provider, or on one for all directories of Microsoft Entra.
@@ -1156,10 +1172,14 @@ type ImportResult struct {
 // ImportedCredential is one credential of an import. It gets no generated secret.
 type ImportedCredential struct {
 	// As for a new credential.
+	Certificates []string `json:"certificates,omitzero"`
+	// In place of `policy`: its devices may do everything in their tenant.
+	Everything *bool `json:"everything,omitzero"`
+	// As for a new credential.
 	Labels map[string]string `json:"labels,omitzero"`
 	// The hash of its password, as for a new credential.
-	PasswordHash Secret `json:"password_hash"`
-	// What its devices may do; everything in their tenant if it is null or absent.
+	PasswordHash *Secret `json:"password_hash,omitzero"`
+	// What its devices may do. Once the tenant has a policy, one of `policy`, `policy_name` and `everything` is required.
 	Policy *Policy `json:"policy,omitzero"`
 	// The name of a shared policy, in place of `policy`.
 	PolicyName *string `json:"policy_name,omitzero"`
@@ -1674,11 +1694,12 @@ type LiveSecret struct {
 type LoginWebhook struct {
 	Versioned
 	ObjectInfo
-	// How long an answer holds that allows a login: up to 86,400; 60 if it is absent.
+	// How long an answer holds that allows a login: up to 86,400. Default: 60.
 	CacheSeconds *int64 `json:"cache_seconds,omitzero"`
 	// After a rotation: until when requests are also signed with the former secret.
 	FormerSecretExpiresAt time.Time `json:"former_secret_expires_at,omitzero"`
-	// What its devices may do at most; everything in their tenant if it is null or absent.
+	// What its devices may do at most. A response has null for everything in their tenant. Once the tenant has a policy, a
+	// new one needs `policy`, `policy_name` or `everything`.
 	Policy *Policy `json:"policy,omitzero"`
 	// The name of a shared policy, in place of `policy`.
 	PolicyName string `json:"policy_name,omitzero"`
@@ -1689,11 +1710,16 @@ type LoginWebhook struct {
 	URL string `json:"url"`
 }
 
-// LoginWebhookPut is the body of PUT /v1/tenants/{tenant}/login-webhooks/{login_webhook}.
+// LoginWebhookPut is the body of PUT /v1/tenants/{tenant}/login-webhooks/{login_webhook}
+//
+// A field that is absent or null keeps what it had. Its default is only for a new one.
 type LoginWebhookPut struct {
-	// How long an answer holds that allows a login: up to 86,400; 60 if it is absent.
+	// How long an answer holds that allows a login: up to 86,400. Default: 60.
 	CacheSeconds *int `json:"cache_seconds,omitzero"`
-	// What its devices may do at most; everything in their tenant if it is null or absent.
+	// In place of `policy`: its devices may do everything in their tenant.
+	Everything *bool `json:"everything,omitzero"`
+	// What its devices may do at most. A response has null for everything in their tenant. Once the tenant has a policy, a
+	// new one needs `policy`, `policy_name` or `everything`.
 	Policy *Policy `json:"policy,omitzero"`
 	// The name of a shared policy, in place of `policy`.
 	PolicyName *string `json:"policy_name,omitzero"`
@@ -2497,10 +2523,11 @@ type PolicyStatement struct {
 	Actions []PolicyAction `json:"actions"`
 	// Which of the two.
 	Effect PolicyEffect `json:"effect"`
-	// 1 to 16 topic filters; none if the action is `connect`. A level may be `{username}` or `{client_id}`, which stand
-	// for the device's own, `{label.NAME}` for a label of its credential, or `{claim.NAME}` for a claim of its token. Such
-	// a value has 1 to 128 bytes, no `+ # / { }` or control character, and no `$` in front. Without one, an allowed filter
-	// matches nothing, and a denied one everything from that level on.
+	// 1 to 16 topic filters. For `connect` they are optional, and are patterns of client identifiers, such as
+	// `{username}`. A level may be `{username}` or `{client_id}`, which stand for the device's own, `{label.NAME}` for a
+	// label of its credential, or `{claim.NAME}` for a claim of its token. Such a value has 1 to 128 bytes, no `+ # / { }`
+	// or control character, and no `$` in front. Without one, an allowed filter matches nothing, and a denied one
+	// everything from that level on.
 	Topics []string `json:"topics,omitzero"`
 }
 
@@ -3193,7 +3220,7 @@ type SignUpSettings struct {
 	SignUpsPerDay int64 `json:"sign_ups_per_day"`
 }
 
-// SignUpSettingsPut is the body of PUT /v1/platform/sign-up. A field that is left out gets its default.
+// SignUpSettingsPut is the body of PUT /v1/platform/sign-up. A field that is absent or null keeps what it had.
 type SignUpSettingsPut struct {
 	// Whether sign-up is open. That needs `--public-url`, and mail or a provider that is bound to no organization.
 	Enabled bool `json:"enabled"`
@@ -3201,9 +3228,9 @@ type SignUpSettingsPut struct {
 	MailDomains []string `json:"mail_domains,omitzero"`
 	// The other plans that it may choose, or change to. Organizations that exist keep their own list.
 	OtherPlans []string `json:"other_plans,omitzero"`
-	// The first plan that a new organization may choose for its tenants; `free` unless given.
+	// The first plan that a new organization may choose for its tenants; `free` at first.
 	Plan *string `json:"plan,omitzero"`
-	// The most sign-ups in 24 hours; 100 unless given. One by mail counts when its mail is sent.
+	// The most sign-ups in 24 hours; 100 at first. One by mail counts when its mail is sent.
 	SignUpsPerDay *int `json:"sign_ups_per_day,omitzero"`
 }
 
@@ -3394,7 +3421,8 @@ type TemplatePut struct {
 	Settings SettingChoices `json:"settings,omitzero"`
 	// At most 8 token issuers, by name. Each copy gets the audience `tessera:` and the slug of its tenant, so a token
 	// opens only the tenant that its `aud` names. Leave out `audience` and `any_audience`. `policy_name` names one of
-	// `policies`.
+	// `policies`. An issuer keeps the fields that it leaves out. If there are `policies`, a new one needs a policy or
+	// `everything`.
 	TokenIssuers map[string]TokenIssuerPut `json:"token_issuers,omitzero"`
 }
 
@@ -3659,7 +3687,7 @@ type Token struct {
 	MQTTUsername string `json:"mqtt_username"`
 	// What the client sends as MQTT password: a JWT.
 	Token Secret `json:"token"`
-	// The name of the token issuer that has signed it. Deleting that issuer ends all its tokens.
+	// The name of the token issuer that has signed it. Deleting that issuer ends all its tokens, and keeps its policy.
 	TokenIssuer string `json:"token_issuer"`
 	// Who its holder is.
 	Username string `json:"username"`
@@ -3689,16 +3717,16 @@ const (
 type TokenIssuer struct {
 	Versioned
 	ObjectInfo
-	// The algorithms that may be used. If there are none: RS256 and ES256.
+	// The algorithms that may be used. An empty list says the same as none. Default: RS256 and ES256.
 	Algorithms []TokenAlgorithm `json:"algorithms,omitzero"`
 	// In place of `audience`: whether a token may be made for any application. If not, its `aud` must be absent, or name
-	// the tenant. If this is absent: false with `keys_url`, true with `keys`. An issuer that has a warning about its
-	// audience keeps its behaviour until one of the two is given.
+	// the tenant. Default: false. An issuer that has a warning about its audience keeps its behaviour until one of the two
+	// is given.
 	AnyAudience *bool `json:"any_audience,omitzero"`
 	// What the claim `aud` must be or contain. With `tessera:` and the tenant's slug in that claim, a token names its
-	// tenant, whoever else registers the same issuer.
+	// tenant, whoever else registers the same issuer. An empty text removes it.
 	Audience string `json:"audience,omitzero"`
-	// The claim that the client identifier must be equal to.
+	// The claim that the client identifier must be equal to. An empty text removes it.
 	ClientIDClaim string `json:"client_id_claim,omitzero"`
 	// What the claim `iss` must be.
 	Issuer string `json:"issuer"`
@@ -3707,34 +3735,38 @@ type TokenIssuer struct {
 	Keys json.RawMessage `json:"keys,omitzero"`
 	// Where that key set is, in place of `keys`: `https://…`. Nodes read it again from time to time.
 	KeysURL string `json:"keys_url,omitzero"`
-	// What its devices may do; everything in their tenant if it is null or absent.
+	// What its devices may do. A response has null for everything in their tenant. Once the tenant has a policy, a new one
+	// needs `policy`, `policy_name` or `everything`.
 	Policy *Policy `json:"policy,omitzero"`
-	// The claim with the statements of a policy. The device may do what both policies allow.
+	// The claim with the statements of a policy. The device may do what both policies allow. An empty text removes it.
 	PolicyClaim string `json:"policy_claim,omitzero"`
 	// The name of a shared policy, in place of `policy`.
 	PolicyName string `json:"policy_name,omitzero"`
-	// The claim that is the device's user name; `sub` if it is absent.
+	// The claim that is the device's user name. Default: `sub`.
 	UsernameClaim string `json:"username_claim,omitzero"`
-	// At most 8 claims that its policy can use as `{claim.NAME}`. Their values are strings or whole numbers. If the policy
-	// uses a claim that is added here or removed, connected devices have to connect again.
+	// The claims that its policy can use as `{claim.NAME}`.
 	VariableClaims []string `json:"variable_claims,omitzero"`
 	// What is unsafe about it, and what to do. For people.
 	Warnings []string `json:"warnings,omitzero"`
 }
 
-// TokenIssuerPut is the body of PUT /v1/tenants/{tenant}/token-issuers/{token_issuer}.
+// TokenIssuerPut is the body of PUT /v1/tenants/{tenant}/token-issuers/{token_issuer}
+//
+// A field that is absent or null keeps what it had. Its default is only for a new one.
 type TokenIssuerPut struct {
-	// The algorithms that may be used. If there are none: RS256 and ES256.
+	// The algorithms that may be used. An empty list says the same as none. Default: RS256 and ES256.
 	Algorithms []TokenAlgorithm `json:"algorithms,omitzero"`
 	// In place of `audience`: whether a token may be made for any application. If not, its `aud` must be absent, or name
-	// the tenant. If this is absent: false with `keys_url`, true with `keys`. An issuer that has a warning about its
-	// audience keeps its behaviour until one of the two is given.
+	// the tenant. Default: false. An issuer that has a warning about its audience keeps its behaviour until one of the two
+	// is given.
 	AnyAudience *bool `json:"any_audience,omitzero"`
 	// What the claim `aud` must be or contain. With `tessera:` and the tenant's slug in that claim, a token names its
-	// tenant, whoever else registers the same issuer.
+	// tenant, whoever else registers the same issuer. An empty text removes it.
 	Audience *string `json:"audience,omitzero"`
-	// The claim that the client identifier must be equal to.
+	// The claim that the client identifier must be equal to. An empty text removes it.
 	ClientIDClaim *string `json:"client_id_claim,omitzero"`
+	// In place of `policy`: its devices may do everything in their tenant.
+	Everything *bool `json:"everything,omitzero"`
 	// What the claim `iss` must be.
 	Issuer string `json:"issuer"`
 	// The keys that sign tokens: a JSON Web Key Set (RFC 7517). A shared key that comes without `k` keeps the value that
@@ -3742,13 +3774,14 @@ type TokenIssuerPut struct {
 	Keys json.RawMessage `json:"keys,omitzero"`
 	// Where that key set is, in place of `keys`: `https://…`. Nodes read it again from time to time.
 	KeysURL *string `json:"keys_url,omitzero"`
-	// What its devices may do; everything in their tenant if it is null or absent.
+	// What its devices may do. A response has null for everything in their tenant. Once the tenant has a policy, a new one
+	// needs `policy`, `policy_name` or `everything`.
 	Policy *Policy `json:"policy,omitzero"`
-	// The claim with the statements of a policy. The device may do what both policies allow.
+	// The claim with the statements of a policy. The device may do what both policies allow. An empty text removes it.
 	PolicyClaim *string `json:"policy_claim,omitzero"`
 	// The name of a shared policy, in place of `policy`.
 	PolicyName *string `json:"policy_name,omitzero"`
-	// The claim that is the device's user name; `sub` if it is absent.
+	// The claim that is the device's user name. Default: `sub`.
 	UsernameClaim *string `json:"username_claim,omitzero"`
 	// At most 8 claims that its policy can use as `{claim.NAME}`. Their values are strings or whole numbers. If the policy
 	// uses a claim that is added here or removed, connected devices have to connect again.

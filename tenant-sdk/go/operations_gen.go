@@ -805,7 +805,7 @@ func (p ListBansParams) apply(r *request) error {
 	return r.requireOperation("ListBans")
 }
 
-// PutBan creates one of the bans, or replaces it whole.
+// PutBan creates one of the bans, or replaces it.
 //
 // It calls PUT /v1/tenants/{tenant}/bans/{ban}. Options: [WaitApplied], [IfMatch], [IfNoneMatch].
 //
@@ -1430,7 +1430,7 @@ func (p ListCertificateAuthoritiesParams) apply(r *request) error {
 	return r.requireOperation("ListCertificateAuthorities")
 }
 
-// PutCertificateAuthority creates one of the certificate authorities, or replaces it whole.
+// PutCertificateAuthority creates one of the certificate authorities, or replaces it.
 //
 // It calls PUT /v1/tenants/{tenant}/certificate-authorities/{certificate_authority}. Options: [WaitApplied],
 // [IfMatch], [IfNoneMatch].
@@ -2311,7 +2311,8 @@ func (c *Client) GetCredentialByQuery(ctx context.Context, tenant string, userna
 	}, opts)
 }
 
-// ImportCredentials creates up to 1,000 credentials with the hashes of their passwords.
+// ImportCredentials creates up to 1,000 credentials with the hashes of their passwords, their certificates, or
+// neither.
 //
 // One that is refused does not hinder the others: `results` says what became of each. So an import that was
 // interrupted may be started again: those that exist are refused with `taken`.
@@ -2409,7 +2410,7 @@ func (p ListCredentialsParams) apply(r *request) error {
 // may publish them at that time, and their reader may subscribe to their topic. That also holds after a change of a
 // label that the policy uses.
 //
-// After a new password the one before stays valid until the next change, so that no device is cut off.
+// A new password ends the former one, and its connections. For an overlap, rotate a generated secret.
 //
 // It calls PATCH /v1/tenants/{tenant}/credentials/{credential}. Options: [WaitApplied], [IfMatch].
 //
@@ -4158,7 +4159,7 @@ func (p ListPoliciesParams) apply(r *request) error {
 	return r.requireOperation("ListPolicies")
 }
 
-// PutPolicy creates one of the shared policies, or replaces it whole.
+// PutPolicy creates one of the shared policies, or replaces it.
 //
 // It calls PUT /v1/tenants/{tenant}/policies/{policy}. Options: [WaitApplied], [IfMatch], [IfNoneMatch].
 //
@@ -5225,7 +5226,7 @@ func (p PatchTenantParams) apply(r *request) error {
 	return r.requireOperation("PatchTenant")
 }
 
-// PutCustomDomain creates one of the custom domains, or replaces it whole.
+// PutCustomDomain creates one of the custom domains, or replaces it.
 //
 // It calls PUT /v1/tenants/{tenant}/domains/{domain}. Options: [WaitApplied], [IfMatch], [IfNoneMatch].
 //
@@ -5318,6 +5319,9 @@ func (c *Client) SuspendTenant(ctx context.Context, tenant string, opts ...Optio
 // for HS256, the audience `tessera:TENANT`, a `policy_claim` and no `client_id_claim`, and is the only one with its
 // `issuer`. If none fits, one is created under the first free name, with a copy of the policy of `tessera`.
 //
+// Deleting that issuer revokes all its tokens. If it has a policy, an issuer with that policy and a new key takes its
+// place.
+//
 // It calls POST /v1/tenants/{tenant}/tokens. Options: [IdempotencyKey].
 //
 //   - tenant: Its id or slug.
@@ -5390,7 +5394,7 @@ func (p ListTokenIssuersParams) apply(r *request) error {
 	return r.requireOperation("ListTokenIssuers")
 }
 
-// PutTokenIssuer creates one of the token issuers, or replaces it whole.
+// PutTokenIssuer creates one of the token issuers, or replaces it.
 //
 // It calls PUT /v1/tenants/{tenant}/token-issuers/{token_issuer}. Options: [WaitApplied], [IfMatch], [IfNoneMatch].
 //
@@ -6131,7 +6135,7 @@ func (p ListLoginWebhooksParams) apply(r *request) error {
 	return r.requireOperation("ListLoginWebhooks")
 }
 
-// PutEventWebhook creates one of the event webhooks, or replaces it whole.
+// PutEventWebhook creates one of the event webhooks, or replaces it.
 //
 // It calls PUT /v1/tenants/{tenant}/event-webhooks/{event_webhook}. Options: [WaitApplied], [IfMatch], [IfNoneMatch].
 //
@@ -6147,7 +6151,7 @@ func (c *Client) PutEventWebhook(ctx context.Context, tenant string, eventWebhoo
 	}, opts)
 }
 
-// PutLoginWebhook creates one of the login webhooks, or replaces it whole.
+// PutLoginWebhook creates one of the login webhooks, or replaces it.
 //
 // It calls PUT /v1/tenants/{tenant}/login-webhooks/{login_webhook}. Options: [WaitApplied], [IfMatch], [IfNoneMatch].
 //

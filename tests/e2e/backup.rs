@@ -205,7 +205,7 @@ async fn a_copy_gets_the_data_but_no_logins_and_the_original_notices_nothing() {
     let mut dev = sandbox.start().await;
     let operator = operator(&sandbox, backups.path());
     let device = operator.create_acme().await;
-    let narrowed = operator.login("narrowed").await;
+    let narrowed = operator.login("narrowed --everything").await;
     let mut narrowed = v311::Client::connect(&narrowed, "narrowed", true).await;
     narrowed
         .publish("state/denied", QoS::AtLeastOnce, true, "denied")
@@ -286,7 +286,7 @@ async fn damage(operator: &Operator<'_>, device: &Login) -> Login {
     operator
         .run("policy set acme later --allow publish=a")
         .await;
-    operator.login("later").await
+    operator.login("later --everything").await
 }
 
 #[tokio::test]
@@ -351,7 +351,7 @@ async fn import_passwords(operator: &Operator<'_>) {
     let file = json!({"credentials": imported.collect::<Vec<_>>()});
     fs::write(operator.backups.join("import"), file.to_string()).unwrap();
     operator
-        .run("credential import acme /var/backups/tessera/import")
+        .run("credential import acme /var/backups/tessera/import --everything")
         .await;
 }
 

@@ -110,6 +110,9 @@ async fn refusals_and_short_tables(sandbox: &Sandbox) {
             5,
             "last_owner",
         ),
+        ("api-key create shop", 2, "needs --role"),
+        ("api-key create shop --role viewer", 0, "platform-viewer"),
+        ("api-key create own --tenant shop", 0, "tenant shop"),
         ("token create shop phone", 2, "--allow"),
         ("completion zsh", 0, "list_tenants"),
     ] {

@@ -46,11 +46,14 @@ pub fn check_events(pointer: &str, events: &[String]) -> Result<(), Violation> {
     Ok(())
 }
 
-/// A token issuer with the texts of a body. Without algorithms it gets the usual ones. `former`: the one that it replaces.
+/// A token issuer with the texts of a body. What the body leaves out is absent or empty here, and is taken from `former`,
+/// the issuer that it replaces.
 pub fn check_token_issuer(
     mut issuer: TokenIssuer,
     former: Option<&TokenIssuer>,
 ) -> Result<TokenIssuer, Violation> {
+    (issuer.audience, issuer.any_audience) = audience(&issuer, former)?;
+    keep_omitted(&mut issuer, former);
     check_display("/issuer", &issuer.issuer, TEXT_LEN_MAX)?;
     check_display("/username_claim", &issuer.username_claim, TEXT_LEN_MAX)?;
     for (pointer, text) in [
@@ -63,16 +66,37 @@ pub fn check_token_issuer(
         }
     }
     check_variable_claims(&issuer.variable_claims)?;
-    if issuer.algorithms.is_empty() {
-        issuer.algorithms = vec![TokenAlgorithm::RS256, TokenAlgorithm::ES256];
-    }
     let is_secret = |algorithm: &TokenAlgorithm| SECRET_ALGORITHMS.contains(algorithm);
     if matches!(issuer.keys, TokenKeys::Url(_)) && issuer.algorithms.iter().any(is_secret) {
-        let detail = "HS256, HS384 and HS512 need a secret key, which cannot be fetched from a URL: use `keys`";
+        let detail = "HS256, HS384 and HS512 need a secret key, which cannot be fetched from a URL: use `keys`, or name other algorithms";
         return Err(Violation::new("/algorithms", "algorithm_forbidden", detail));
     }
-    issuer.any_audience = any_audience(&issuer, former)?;
     Ok(issuer)
+}
+
+fn keep_omitted(issuer: &mut TokenIssuer, former: Option<&TokenIssuer>) {
+    if issuer.algorithms.is_empty() {
+        let usual = || vec![TokenAlgorithm::RS256, TokenAlgorithm::ES256];
+        issuer.algorithms = former.map_or_else(usual, |former| former.algorithms.clone());
+    }
+    if issuer.username_claim.is_empty() {
+        let claim = former.map_or("sub", |former| &former.username_claim);
+        claim.clone_into(&mut issuer.username_claim);
+    }
+    issuer.client_id_claim = given_or_kept(
+        issuer.client_id_claim.take(),
+        former.and_then(|former| former.client_id_claim.as_deref()),
+    );
+    issuer.policy_claim = given_or_kept(
+        issuer.policy_claim.take(),
+        former.and_then(|former| former.policy_claim.as_deref()),
+    );
+}
+
+/// An optional text after an update. Only an empty text removes it: clients send null for what they were not given.
+pub fn given_or_kept(given: Option<String>, former: Option<&str>) -> Option<String> {
+    let text = given.or_else(|| former.map(str::to_owned));
+    text.filter(|text| !text.is_empty())
 }
 
 fn check_variable_claims(claims: &[String]) -> Result<(), Violation> {
@@ -97,22 +121,26 @@ pub fn check_variable_claim(pointer: &str, name: &str) -> Result<(), Violation> 
     Err(Violation::new(pointer, "invalid_value", detail))
 }
 
-/// An identity provider makes tokens for many applications, so its issuer refuses those of others by default.
-fn any_audience(
+/// The members `audience` and `any_audience`. The same keys often sign tokens for many applications, so an issuer refuses
+/// those of others by default.
+fn audience(
     issuer: &TokenIssuer,
     former: Option<&TokenIssuer>,
-) -> Result<Option<bool>, Violation> {
-    // A script that writes a stored issuer again must not lock its devices out.
-    let is_as_before =
-        former.is_some_and(|former| former.lacks_audience() && former.issuer == issuer.issuer);
-    match (&issuer.audience, issuer.any_audience) {
-        (Some(_), Some(true)) => {
+) -> Result<(Option<String>, Option<bool>), Violation> {
+    let is_any = issuer.any_audience == Some(true);
+    let kept = former.and_then(|former| former.audience.as_deref());
+    match given_or_kept(issuer.audience.clone(), kept.filter(|_| !is_any)) {
+        Some(_) if is_any => {
             let detail = "cannot be combined with `audience`";
             Err(Violation::new("/any_audience", "one_of_two", detail))
         }
-        (Some(_), _) => Ok(None),
-        (None, None) if issuer.lacks_audience() && !is_as_before => Ok(Some(false)),
-        (None, given) => Ok(given),
+        Some(audience) => Ok((Some(audience), None)),
+        None => {
+            // A script that writes a stored issuer again must not lock its devices out.
+            let same = former.filter(|former| kept.is_none() && former.issuer == issuer.issuer);
+            let unless_given = same.map_or(Some(false), |former| former.any_audience);
+            Ok((None, issuer.any_audience.or(unless_given)))
+        }
     }
 }
 
@@ -134,6 +162,9 @@ mod tests {
             client_id_claim: None,
             policy_claim: None,
             variable_claims: Vec::new(),
+            audience_claim: None,
+            tenant_claim: None,
+            precedence: None,
             policy: Policy::AllowAll,
         };
         let checked = check_token_issuer(issuer.clone(), None).unwrap();
@@ -150,7 +181,7 @@ mod tests {
             "algorithm_forbidden"
         );
         let nameless = TokenIssuer {
-            username_claim: String::new(),
+            username_claim: " ".into(),
             ..issuer
         };
         assert_eq!(

@@ -9,11 +9,7 @@ use unicode_normalization::char::is_combining_mark;
 use crate::text::{Violation, check_slug};
 use crate::user::{Allowance, EmailAddress};
 
-/// The plan of new organizations, unless the operator names another.
-pub const PLAN_DEFAULT: &str = "free";
-/// Sign-ups in 24 hours, unless the operator names another number.
-pub const SIGN_UPS_PER_DAY_DEFAULT: u32 = 100;
-/// The largest such number.
+/// The most sign-ups in 24 hours that the operator can allow.
 pub const SIGN_UPS_PER_DAY_MAX: u32 = 1_000;
 /// The most plans that a new organization may choose besides the first one. The console compares 20.
 pub const OTHER_PLANS_MAX: usize = 19;
@@ -186,7 +182,7 @@ mod tests {
         let mut rules = SignUpRules {
             other_plans: Vec::new(),
             is_enabled: true,
-            plan: PLAN_DEFAULT.parse().unwrap(),
+            plan: "free".parse().unwrap(),
             mail_domains: Vec::new(),
             sign_ups_per_day: 1,
         };

@@ -8,7 +8,7 @@ use tessera_login_methods::token::{
     SHARED_KEY_LEN_MIN, TokenVerifier, audience_of, shared_key_set,
 };
 use tessera_tenancy::object::{TokenAlgorithm, TokenIssuer, TokenKeys};
-use tessera_tenancy::{DeviceUsername, ObjectId, Policy, Statements, TenantSlug};
+use tessera_tenancy::{DeviceUsername, ObjectId, ObjectName, Policy, Statements, TenantSlug};
 
 use crate::text::Violation;
 
@@ -79,8 +79,38 @@ impl Issuers<'_> {
             .filter(|issuer| issuer.policy != Policy::AllowAll);
         let former = narrowed.filter(|issuer| own_number(issuer).is_some());
         let former = former.max_by_key(|issuer| own_number(issuer));
-        Some(TokenIssuer {
-            name: name.parse().ok()?,
+        let policy = former.map_or(Policy::AllowAll, |former| former.policy.clone());
+        Some(self.signer(name.parse().ok()?, policy, id, key))
+    }
+
+    /// What takes the place of an issuer that is deleted, if that one signs the tokens and limits them with a policy. To delete
+    /// it revokes its tokens, and must not widen the next ones.
+    pub fn successor(
+        &self,
+        deleted: &ObjectName,
+        id: ObjectId,
+        key: &[u8; SHARED_KEY_LEN_MIN],
+    ) -> Option<TokenIssuer> {
+        let any_claims = TokenClaims {
+            username: NAME.parse().ok()?,
+            statements: Statements::default(),
+            issued_at: 0,
+            expires_at: LIFETIME_SECONDS_DEFAULT.into(),
+        };
+        let signing = self.all.get(self.sign(&any_claims)?.0)?;
+        (signing.name == *deleted && signing.policy != Policy::AllowAll)
+            .then(|| self.signer(deleted.clone(), signing.policy.clone(), id, key))
+    }
+
+    fn signer(
+        &self,
+        name: ObjectName,
+        policy: Policy,
+        id: ObjectId,
+        key: &[u8; SHARED_KEY_LEN_MIN],
+    ) -> TokenIssuer {
+        TokenIssuer {
+            name,
             issuer: format!("{NAME}:{id}"),
             audience: Some(audience_of(self.tenant.as_str())),
             any_audience: None,
@@ -90,8 +120,11 @@ impl Issuers<'_> {
             client_id_claim: None,
             policy_claim: Some("statements".to_owned()),
             variable_claims: Vec::new(),
-            policy: former.map_or(Policy::AllowAll, |former| former.policy.clone()),
-        })
+            audience_claim: None,
+            tenant_claim: None,
+            precedence: None,
+            policy,
+        }
     }
 
     /// The tenant may change an issuer in any way, so the token is verified here as a node will do it.

@@ -76,8 +76,8 @@ impl CredentialUpdate {
 /// How the passwords of a credential change.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum PasswordUpdate {
-    /// This one is added. The one before stays valid until the next.
-    Add(PasswordHash),
+    /// Only this one is valid from now on.
+    Replace(PasswordHash),
     /// None is valid any more.
     End,
 }
@@ -151,10 +151,9 @@ impl Tx {
             self.set_policy(tenant, old.id, policy).await?;
         }
         match &update.passwords {
-            Some(PasswordUpdate::Add(hash)) => {
+            Some(PasswordUpdate::Replace(hash)) => {
                 self.add_passwords(tenant, &[(old.id, hash)]).await?;
-                self.keep_passwords(tenant, old.id, CredentialRecord::PASSWORDS_MAX)
-                    .await?;
+                self.keep_passwords(tenant, old.id, 1).await?;
             }
             Some(PasswordUpdate::End) => self.keep_passwords(tenant, old.id, 0).await?,
             None => {}

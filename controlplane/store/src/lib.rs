@@ -101,6 +101,7 @@ mod organization_suspensions;
 pub mod organizations;
 mod owner_control;
 pub mod plans;
+mod precedences;
 mod prune;
 mod purge;
 pub mod quotas;
@@ -128,6 +129,7 @@ mod connect;
 mod convert;
 mod findings;
 mod pooler;
+mod sealing;
 mod tenant_health;
 mod tenant_search;
 mod tls_client;
@@ -145,7 +147,7 @@ pub use browser_sign_ins::BrowserSignInRow;
 pub use changes::ConfigHeadRow;
 pub use check_ins::{CheckInRow, CheckedIn};
 pub use conversions::ConversionRow;
-pub use credential_imports::CredentialToImport;
+pub use credential_imports::{CredentialToImport, ImportRefusal};
 pub use credential_search::{CredentialFilter, FoundCredentials};
 pub use credential_writes::{
     CredentialNew, CredentialUpdate, PasswordUpdate, SecretNew, StoredMessages,

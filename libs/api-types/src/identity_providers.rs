@@ -5,7 +5,7 @@ use tessera_tenancy::OrganizationId;
 use time::OffsetDateTime;
 use utoipa::ToSchema;
 
-use crate::named::{DisplayName, MailDomain, OrganizationName, TokenText};
+use crate::named::{DisplayName, MailDomain, TokenText};
 use crate::secret::Secret;
 
 /// An identity provider. Its secret is never shown.
@@ -62,13 +62,14 @@ pub struct IdentityProviderPut {
     #[schema(value_type = Option<DisplayName>)]
     pub display_name: Option<String>,
     /// Binds it to an organization: everybody who signs in through it joins that one as `viewer`, and reaches no other.
+    /// If this is absent or null, it stays as it is. An empty text unbinds it.
     #[serde(default, skip_serializing_if = "Option::is_none")]
-    #[schema(value_type = Option<OrganizationName>)]
     pub organization: Option<String>,
     /// Admits only accounts of these domains of Google Workspace, by the claim `hd`. A bound provider at Google needs one.
-    #[serde(default, skip_serializing_if = "Vec::is_empty")]
-    #[schema(value_type = Vec<MailDomain>, max_items = 100)]
-    pub hosted_domains: Vec<String>,
+    /// If this is absent or null, they stay as they are. An empty list admits all.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schema(value_type = Option<Vec<MailDomain>>, max_items = 100)]
+    pub hosted_domains: Option<Vec<String>>,
     /// Counts the addresses of newcomers as verified, whatever the provider says. Set it only if its users cannot choose
     /// their address. It has no effect on a bound provider, or on one for all directories of Microsoft Entra.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
@@ -208,7 +209,7 @@ impl IdentityProviderPut {
             client_secret,
             display_name: None,
             organization: None,
-            hosted_domains: Vec::new(),
+            hosted_domains: None,
             trust_email: false,
         }
     }

@@ -41,7 +41,8 @@ pub struct CredentialDetails {
     pub policy_name: Option<ObjectName>,
     /// Its valid generated secrets, the newest first: one, or two after a rotation.
     pub secrets: Vec<LiveSecret>,
-    /// Its valid passwords that were chosen or imported, the newest first: at most two.
+    /// Its password that was chosen or imported. One that was changed in version 0.5.0 or before may have two, the
+    /// newest first.
     #[serde(default)]
     pub passwords: Vec<LivePassword>,
     /// The client certificates that it accepts: at most two.
@@ -162,12 +163,15 @@ pub struct NewCredential {
     /// 1 to 256 characters, none of them invisible; unique in the tenant.
     #[schema(value_type = Username)]
     pub username: String,
-    /// What its devices may do; everything in their tenant if it is null or absent.
+    /// What its devices may do. Once the tenant has a policy, one of `policy`, `policy_name` and `everything` is required.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub policy: Option<PolicyRules>,
     /// The name of a shared policy, in place of `policy`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub policy_name: Option<String>,
+    /// In place of `policy`: its devices may do everything in their tenant.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub everything: bool,
     /// A password of your choice.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schema(value_type = Option<Password>)]
@@ -180,6 +184,8 @@ pub struct NewCredential {
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub certificates: Vec<String>,
     /// Whether it gets a generated secret. If this is absent, it gets one unless it has a password or a certificate.
+    /// A credential with none of these gives its policy and labels to whoever proves its name to a certificate authority, a
+    /// token issuer or a login webhook.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub secret: Option<bool>,
     /// How long the generated secret is.
@@ -196,7 +202,7 @@ pub struct NewCredential {
 }
 
 impl NewCredential {
-    /// One with a generated secret, which may do everything in its tenant.
+    /// One with a generated secret. Give it a policy next.
     pub fn new(username: impl Into<String>) -> Self {
         Self {
             username: username.into(),
@@ -234,10 +240,10 @@ pub enum SecretForm {
 /// `PATCH /v1/tenants/{tenant}/credentials/{credential}`, a merge patch: what is absent stays.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
-#[schema(as = CredentialPatch, examples(json!({"policy": null})))]
+#[schema(as = CredentialPatch, examples(json!({"everything": true})))]
 #[non_exhaustive]
 pub struct CredentialChange {
-    /// Another policy, whole; null is everything in their tenant.
+    /// Another policy, whole. Null says the same as `everything`.
     #[serde(
         default,
         skip_serializing_if = "Option::is_none",
@@ -249,7 +255,10 @@ pub struct CredentialChange {
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schema(nullable = false)]
     pub policy_name: Option<String>,
-    /// A new password. The one before stays valid until the next. Null ends all passwords.
+    /// In place of `policy`: its devices may do everything in their tenant.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub everything: bool,
+    /// A new password. It ends the former one and its connections. Null only ends that.
     #[serde(
         default,
         skip_serializing_if = "Option::is_none",
@@ -298,13 +307,20 @@ pub struct ImportedCredential {
     /// As for a new credential.
     pub username: String,
     /// The hash of its password, as for a new credential.
-    pub password_hash: Secret,
-    /// What its devices may do; everything in their tenant if it is null or absent.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub password_hash: Option<Secret>,
+    /// As for a new credential.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub certificates: Vec<String>,
+    /// What its devices may do. Once the tenant has a policy, one of `policy`, `policy_name` and `everything` is required.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub policy: Option<PolicyRules>,
     /// The name of a shared policy, in place of `policy`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub policy_name: Option<String>,
+    /// In place of `policy`: its devices may do everything in their tenant.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub everything: bool,
     /// As for a new credential.
     #[serde(
         default,
@@ -316,11 +332,18 @@ pub struct ImportedCredential {
 }
 
 impl ImportedCredential {
-    /// One that may do everything in its tenant.
+    /// One with a password. Give it a policy next.
     pub fn new(username: impl Into<String>, password_hash: Secret) -> Self {
         Self {
+            password_hash: Some(password_hash),
+            ..Self::without_secret(username)
+        }
+    }
+
+    /// One for a device that has only a certificate or a token.
+    pub fn without_secret(username: impl Into<String>) -> Self {
+        Self {
             username: username.into(),
-            password_hash,
             ..Self::default()
         }
     }

@@ -1,7 +1,10 @@
 //! What a tenant has besides its credentials: shared policies, token issuers, certificate authorities, webhooks, bans.
 //!
-//! Each has a name, which stands in its path. `PUT` creates it or replaces it whole. What a request may say is
-//! `…Put`; the answer has the same fields.
+//! Each has a name, which stands in its path. `PUT` creates or replaces it. What a request may say is `…Put`; the answer
+//! has the same fields.
+//!
+//! Leaving something out never widens access. So a `PUT` of a login or a ban keeps each field that is absent or null, and only
+//! an empty text or list removes one.
 
 use std::collections::BTreeMap;
 
@@ -127,6 +130,8 @@ object! {
 
 object! {
     /// `PUT /v1/tenants/{tenant}/token-issuers/{token_issuer}`
+    ///
+    /// A field that is absent or null keeps what it had. Its default is only for a new one.
     #[schema(examples(json!({"issuer": "https://login.example.com", "audience": "mqtt.example.com",
         "keys_url": "https://login.example.com/.well-known/jwks.json"})))]
     TokenIssuerPut =>
@@ -136,13 +141,12 @@ object! {
         #[schema(value_type = named::TokenText)]
         issuer: String,
         /// What the claim `aud` must be or contain. With `tessera:` and the tenant's slug in that claim, a token names its
-        /// tenant, whoever else registers the same issuer.
+        /// tenant, whoever else registers the same issuer. An empty text removes it.
         #[serde(default, skip_serializing_if = "Option::is_none")]
-        #[schema(value_type = Option<named::TokenText>)]
         audience: Option<String>,
         /// In place of `audience`: whether a token may be made for any application. If not, its `aud` must be absent, or
-        /// name the tenant. If this is absent: false with `keys_url`, true with `keys`. An issuer that has a warning about
-        /// its audience keeps its behaviour until one of the two is given.
+        /// name the tenant. Default: false. An issuer that has a warning about its audience keeps its behaviour until one of
+        /// the two is given.
         #[serde(default, skip_serializing_if = "Option::is_none")]
         any_audience: Option<bool>,
         /// The keys that sign tokens: a JSON Web Key Set (RFC 7517). A shared key that comes without `k` keeps the value
@@ -153,59 +157,22 @@ object! {
         /// Where that key set is, in place of `keys`: `https://…`. Nodes read it again from time to time.
         #[serde(default, skip_serializing_if = "Option::is_none")]
         keys_url: Option<String>,
-        /// The algorithms that may be used. If there are none: RS256 and ES256.
+        /// The algorithms that may be used. An empty list says the same as none. Default: RS256 and ES256.
         #[serde(default)]
         #[schema(value_type = Vec<named::TokenAlgorithm>)]
         algorithms: Vec<TokenAlgorithm>,
-        /// The claim that is the device's user name; `sub` if it is absent.
-        #[serde(default = "subject")]
+        /// The claim that is the device's user name. Default: `sub`.
+        #[serde(default, skip_serializing_if = "String::is_empty")]
         #[schema(value_type = named::TokenText)]
         username_claim: String,
-        /// The claim that the client identifier must be equal to.
+        /// The claim that the client identifier must be equal to. An empty text removes it.
         #[serde(default, skip_serializing_if = "Option::is_none")]
-        #[schema(value_type = Option<named::TokenText>)]
         client_id_claim: Option<String>,
-        /// The claim with the statements of a policy. The device may do what both policies allow.
+        /// The claim with the statements of a policy. The device may do what both policies allow. An empty text removes it.
         #[serde(default, skip_serializing_if = "Option::is_none")]
-        #[schema(value_type = Option<named::TokenText>)]
         policy_claim: Option<String>,
-        /// At most 8 claims that its policy can use as `{claim.NAME}`. Their values are strings or whole numbers. If the
-        /// policy uses a claim that is added here or removed, connected devices have to connect again.
-        #[serde(default, skip_serializing_if = "Vec::is_empty")]
-        #[schema(value_type = Vec<named::VariableClaim>)]
-        variable_claims: Vec<String>,
-        /// What its devices may do; everything in their tenant if it is null or absent.
-        #[serde(default)]
-        policy: Option<PolicyRules>,
-        /// The name of a shared policy, in place of `policy`.
-        #[serde(default, skip_serializing_if = "Option::is_none")]
-        policy_name: Option<String>,
-    }
-    answer {
-        /// What is unsafe about it, and what to do. For people.
-        #[serde(default, skip_serializing_if = "Vec::is_empty")]
-        warnings: Vec<String>,
-    }
-}
-
-fn subject() -> String {
-    "sub".to_owned()
-}
-
-object! {
-    /// `PUT /v1/tenants/{tenant}/certificate-authorities/{certificate_authority}`
-    #[schema(examples(json!({"certificate": "-----BEGIN CERTIFICATE-----\n…\n-----END CERTIFICATE-----",
-        "verification": "-----BEGIN CERTIFICATE-----\n…\n-----END CERTIFICATE-----"})))]
-    CertificateAuthorityPut =>
-    /// Who issues certificates for devices.
-    CertificateAuthority {
-        /// Its own certificate, in PEM form.
-        certificate: String,
-        /// What in a device's certificate is its user name; `common_name` if it is absent.
-        #[serde(default, skip_serializing_if = "Option::is_none")]
-        #[schema(value_type = Option<named::CertificateField>)]
-        username_from: Option<CertificateField>,
-        /// What its devices may do; everything in their tenant if it is null or absent.
+        /// What its devices may do. A response has null for everything in their tenant. Once the tenant has a policy, a
+        /// new one needs `policy`, `policy_name` or `everything`.
         #[serde(default)]
         policy: Option<PolicyRules>,
         /// The name of a shared policy, in place of `policy`.
@@ -213,6 +180,53 @@ object! {
         policy_name: Option<String>,
     }
     request {
+        /// In place of `policy`: its devices may do everything in their tenant.
+        #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+        everything: bool,
+        /// At most 8 claims that its policy can use as `{claim.NAME}`. Their values are strings or whole numbers. If the
+        /// policy uses a claim that is added here or removed, connected devices have to connect again.
+        #[serde(default, skip_serializing_if = "Option::is_none")]
+        #[schema(value_type = Option<Vec<named::VariableClaim>>)]
+        variable_claims: Option<Vec<String>>,
+    }
+    answer {
+        /// The claims that its policy can use as `{claim.NAME}`.
+        #[serde(default, skip_serializing_if = "Vec::is_empty")]
+        #[schema(value_type = Vec<named::VariableClaim>)]
+        variable_claims: Vec<String>,
+        /// What is unsafe about it, and what to do. For people.
+        #[serde(default, skip_serializing_if = "Vec::is_empty")]
+        warnings: Vec<String>,
+    }
+}
+
+object! {
+    /// `PUT /v1/tenants/{tenant}/certificate-authorities/{certificate_authority}`
+    ///
+    /// A field that is absent or null keeps what it had. Its default is only for a new one.
+    #[schema(examples(json!({"certificate": "-----BEGIN CERTIFICATE-----\n…\n-----END CERTIFICATE-----",
+        "verification": "-----BEGIN CERTIFICATE-----\n…\n-----END CERTIFICATE-----"})))]
+    CertificateAuthorityPut =>
+    /// Who issues certificates for devices.
+    CertificateAuthority {
+        /// Its own certificate, in PEM form.
+        certificate: String,
+        /// What in a device's certificate is its user name. Default: `common_name`.
+        #[serde(default, skip_serializing_if = "Option::is_none")]
+        #[schema(value_type = Option<named::CertificateField>)]
+        username_from: Option<CertificateField>,
+        /// What its devices may do. A response has null for everything in their tenant. Once the tenant has a policy, a
+        /// new one needs `policy`, `policy_name` or `everything`.
+        #[serde(default)]
+        policy: Option<PolicyRules>,
+        /// The name of a shared policy, in place of `policy`.
+        #[serde(default, skip_serializing_if = "Option::is_none")]
+        policy_name: Option<String>,
+    }
+    request {
+        /// In place of `policy`: its devices may do everything in their tenant.
+        #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+        everything: bool,
         /// A certificate that the authority issued, whose common name is a verification code: it shows that the
         /// authority is yours. Needed whenever `certificate` is new.
         #[serde(default, skip_serializing_if = "Option::is_none")]
@@ -222,6 +236,8 @@ object! {
 
 object! {
     /// `PUT /v1/tenants/{tenant}/login-webhooks/{login_webhook}`
+    ///
+    /// A field that is absent or null keeps what it had. Its default is only for a new one.
     #[schema(examples(json!({"url": "https://example.com/login"})))]
     LoginWebhookPut =>
     /// A web service that decides who may connect.
@@ -229,15 +245,21 @@ object! {
         /// Its address: `https://…`. A caller who may not change the webhook gets `[redacted]` in place of the path and the
         /// query. Writing that form back keeps the address.
         url: String,
-        /// How long an answer holds that allows a login: up to 86,400; 60 if it is absent.
+        /// How long an answer holds that allows a login: up to 86,400. Default: 60.
         #[serde(default, skip_serializing_if = "Option::is_none")]
         cache_seconds: Option<u32>,
-        /// What its devices may do at most; everything in their tenant if it is null or absent.
+        /// What its devices may do at most. A response has null for everything in their tenant. Once the tenant has a policy, a
+        /// new one needs `policy`, `policy_name` or `everything`.
         #[serde(default)]
         policy: Option<PolicyRules>,
         /// The name of a shared policy, in place of `policy`.
         #[serde(default, skip_serializing_if = "Option::is_none")]
         policy_name: Option<String>,
+    }
+    request {
+        /// In place of `policy`: its devices may do everything in their tenant.
+        #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+        everything: bool,
     }
     answer {
         /// Signs the requests: `whsec_…`. Shown only when it is new.
@@ -307,27 +329,42 @@ pub enum WebhookFormat {
 }
 
 object! {
-    /// `PUT /v1/tenants/{tenant}/bans/{ban}`. One of the three lists must have a value.
+    /// `PUT /v1/tenants/{tenant}/bans/{ban}`. One of the three lists must have a value. A list that is absent or null keeps
+    /// its values, and an empty one removes them.
     #[schema(examples(json!({"client_ids": ["sensor-7"], "reason": "publishes in a loop"})))]
     BanPut =>
     /// Keeps out the clients that match any one of its values, although their login is right.
     Ban {
-        /// Whole client identifiers; at most 50.
-        #[serde(default)]
-        client_ids: Vec<String>,
-        /// Whole user names, without the tenant; at most 50.
-        #[serde(default)]
-        #[schema(value_type = Vec<named::Username>)]
-        usernames: Vec<String>,
-        /// IP addresses, or networks such as `192.0.2.0/24`; at most 50.
-        #[serde(default)]
-        addresses: Vec<String>,
         /// Why, for people; at most 256 characters. Devices are not told.
         #[serde(default)]
         reason: String,
         /// When it ends, to the second; never if it is null or absent. A ban that has ended stays until it is deleted.
         #[serde(default, with = "time::serde::rfc3339::option")]
         expires_at: Option<OffsetDateTime>,
+    }
+    request {
+        /// Whole client identifiers; at most 50.
+        #[serde(default, skip_serializing_if = "Option::is_none")]
+        client_ids: Option<Vec<String>>,
+        /// Whole user names, without the tenant; at most 50.
+        #[serde(default, skip_serializing_if = "Option::is_none")]
+        #[schema(value_type = Option<Vec<named::Username>>)]
+        usernames: Option<Vec<String>>,
+        /// IP addresses, or networks such as `192.0.2.0/24`; at most 50.
+        #[serde(default, skip_serializing_if = "Option::is_none")]
+        addresses: Option<Vec<String>>,
+    }
+    answer {
+        /// Whole client identifiers.
+        #[serde(default)]
+        client_ids: Vec<String>,
+        /// Whole user names, without the tenant.
+        #[serde(default)]
+        #[schema(value_type = Vec<named::Username>)]
+        usernames: Vec<String>,
+        /// IP addresses, or networks such as `192.0.2.0/24`.
+        #[serde(default)]
+        addresses: Vec<String>,
     }
 }
 

@@ -40,7 +40,8 @@ pub struct PolicyRule {
     /// What it is about: at least one. `connect` stands alone.
     #[serde(deserialize_with = "known_actions")]
     pub actions: Vec<DeviceAction>,
-    /// 1 to 16 topic filters; none if the action is `connect`. A level may be `{username}` or `{client_id}`, which stand
+    /// 1 to 16 topic filters. For `connect` they are optional, and are patterns of client identifiers, such as `{username}`.
+    /// A level may be `{username}` or `{client_id}`, which stand
     /// for the device's own, `{label.NAME}` for a label of its credential, or `{claim.NAME}` for a claim of its token.
     /// Such a value has 1 to 128 bytes, no `+ # / { }` or control character, and no `$` in front. Without one, an allowed
     /// filter matches nothing, and a denied one everything from that level on.
@@ -65,7 +66,7 @@ pub enum DeviceAction {
     Subscribe,
     /// Shares a subscription with others.
     SubscribeShared,
-    /// Connects. Allowed unless a statement denies it.
+    /// Connects. Allowed unless a statement denies it, or allows only other client identifiers.
     Connect,
 }
 

@@ -42,7 +42,7 @@ pub struct SignUpSettings {
     pub config_revision: Option<u64>,
 }
 
-/// `PUT /v1/platform/sign-up`. A field that is left out gets its default.
+/// `PUT /v1/platform/sign-up`. A field that is absent or null keeps what it had.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 #[schema(examples(json!({"enabled": false, "plan": "free", "mail_domains": ["example.com"], "sign_ups_per_day": 100})))]
@@ -50,19 +50,19 @@ pub struct SignUpSettings {
 pub struct SignUpSettingsPut {
     /// Whether sign-up is open. That needs `--public-url`, and mail or a provider that is bound to no organization.
     pub enabled: bool,
-    /// The first plan that a new organization may choose for its tenants; `free` unless given.
+    /// The first plan that a new organization may choose for its tenants; `free` at first.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schema(value_type = Option<PlanName>)]
     pub plan: Option<String>,
     /// The other plans that it may choose, or change to. Organizations that exist keep their own list.
-    #[serde(default, skip_serializing_if = "Vec::is_empty")]
-    #[schema(value_type = Vec<PlanName>, max_items = 19)]
-    pub other_plans: Vec<String>,
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schema(value_type = Option<Vec<PlanName>>, max_items = 19)]
+    pub other_plans: Option<Vec<String>>,
     /// The domains that email addresses may have, without their subdomains. If there is none, every domain is allowed.
-    #[serde(default, skip_serializing_if = "Vec::is_empty")]
-    #[schema(value_type = Vec<MailDomain>, max_items = 100)]
-    pub mail_domains: Vec<String>,
-    /// The most sign-ups in 24 hours; 100 unless given. One by mail counts when its mail is sent.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schema(value_type = Option<Vec<MailDomain>>, max_items = 100)]
+    pub mail_domains: Option<Vec<String>>,
+    /// The most sign-ups in 24 hours; 100 at first. One by mail counts when its mail is sent.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schema(minimum = 1, maximum = 1000)]
     pub sign_ups_per_day: Option<u32>,

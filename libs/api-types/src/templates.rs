@@ -36,6 +36,7 @@ pub struct TemplatePut {
     pub policies: BTreeMap<String, PolicyPut>,
     /// At most 8 token issuers, by name. Each copy gets the audience `tessera:` and the slug of its tenant, so a token opens
     /// only the tenant that its `aud` names. Leave out `audience` and `any_audience`. `policy_name` names one of `policies`.
+    /// An issuer keeps the fields that it leaves out. If there are `policies`, a new one needs a policy or `everything`.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     pub token_issuers: BTreeMap<String, TokenIssuerPut>,
     /// At most 8 event webhooks, by name. All copies sign with the same secret. An event's `source` names its tenant.

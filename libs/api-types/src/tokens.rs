@@ -54,7 +54,7 @@ pub struct Token {
     /// When it expires. Clocks differ, so nodes accept it for 30 seconds longer. Then its connections end.
     #[serde(with = "time::serde::rfc3339")]
     pub expires_at: OffsetDateTime,
-    /// The name of the token issuer that has signed it. Deleting that issuer ends all its tokens.
+    /// The name of the token issuer that has signed it. Deleting that issuer ends all its tokens, and keeps its policy.
     #[schema(value_type = String)]
     pub token_issuer: ObjectName,
     /// How many nodes have that issuer, and so accept the token.

@@ -264,8 +264,9 @@ async fn create_credential_secret(
     let made = match found {
         Some(found) => rest.rotate_credential(tenant, &found.id.to_string()).await,
         None => {
-            rest.create_credential(tenant, &NewCredential::new(device))
-                .await
+            let mut new = NewCredential::new(device);
+            new.everything = true;
+            rest.create_credential(tenant, &new).await
         }
     }
     .map_err(doing)?

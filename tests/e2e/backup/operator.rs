@@ -133,7 +133,7 @@ impl Operator<'_> {
         publisher
             .publish("state/door", QoS::AtLeastOnce, true, "open")
             .await;
-        let purged = self.login("purged").await;
+        let purged = self.login("purged --everything").await;
         let mut purged = v311::Client::connect(&purged, "purged", true).await;
         purged
             .publish("state/purged", QoS::AtLeastOnce, true, "purged")

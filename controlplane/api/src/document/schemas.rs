@@ -98,6 +98,7 @@ pub(super) fn complete(schemas: &mut Map<String, Value>) {
         schemas.insert(row.type_name.to_owned(), schema);
     }
     add_bounds(schemas);
+    add_bounds_of_removable_texts(schemas);
     add_bounds_of_bans(schemas);
     add_bounds_of_integrations(schemas);
     add_bounds_of_money(schemas);
@@ -164,7 +165,7 @@ fn add_bounds(schemas: &mut Map<String, Value>) {
     bound(schemas, "CredentialImport", "credentials", &imported);
     let certificates = json!({"maxItems": CredentialRecord::CERTIFICATES_MAX,
         "items": {"type": "string", "maxLength": PEM_BYTES_MAX}});
-    for request in ["CredentialCreate", "CredentialPatch"] {
+    for request in ["CredentialCreate", "CredentialPatch", "ImportedCredential"] {
         bound(schemas, request, "certificates", &certificates);
     }
     bound(schemas, OVERRIDE, "limit", &json!({"minimum": 1}));
@@ -188,6 +189,21 @@ fn add_bounds(schemas: &mut Map<String, Value>) {
     let pem = json!({"maxLength": PEM_BYTES_MAX, "pattern": PEM});
     for certificate in ["certificate", "verification"] {
         bound(schemas, "CertificateAuthorityPut", certificate, &pem);
+    }
+}
+
+/// These follow a rule for texts, but may also be empty, which removes them.
+fn add_bounds_of_removable_texts(schemas: &mut Map<String, Value>) {
+    for (schema, member, rule) in [
+        ("TokenIssuerPut", "audience", "TokenText"),
+        ("TokenIssuerPut", "client_id_claim", "TokenText"),
+        ("TokenIssuerPut", "policy_claim", "TokenText"),
+        ("IdentityProviderPut", "organization", "OrganizationName"),
+    ] {
+        let rule = &schemas[rule];
+        let pattern = format!("^$|{}", rule["pattern"].as_str().unwrap_or_default());
+        let bounds = json!({"maxLength": rule["maxLength"], "pattern": pattern});
+        bound(schemas, schema, member, &bounds);
     }
 }
 

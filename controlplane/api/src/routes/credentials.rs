@@ -37,7 +37,8 @@ use crate::routing::handler::routes;
 use crate::routing::resource::{Resource, text_schema};
 use crate::shape;
 use crate::tenants::logins::{
-    PolicyChoice, at_rest, certificates_of, device_secret, is_password, password_of,
+    PolicyChoice, at_rest, certificates_of, device_secret, has_policy, is_password, password_of,
+    unnamed_policy,
 };
 
 pub(crate) fn resource() -> Resource {
@@ -71,7 +72,10 @@ async fn create_credential(
             &body.bytes,
             |tx, tenant| {
                 Box::pin(async move {
-                    new.policy = policy.find(tx, tenant.id).await?;
+                    new.policy = match policy {
+                        Some(choice) => choice.find(tx, tenant.id).await?,
+                        None => unnamed_policy(has_policy(tx, tenant.id).await?)?,
+                    };
                     let row = tx.create_credential(tenant.id, &new).await?;
                     let location = format!("/v1/tenants/{}/credentials/{}", tenant.id, row.id);
                     let (revision, config) = (row.revision, row.config_revision);
@@ -88,10 +92,10 @@ async fn create_credential(
 async fn read_new(
     app: &App,
     new: NewCredential,
-) -> Result<(PolicyChoice, Option<GeneratedSecret>, CredentialNew), ApiError> {
+) -> Result<(Option<PolicyChoice>, Option<GeneratedSecret>, CredentialNew), ApiError> {
     let mut violations = Vec::new();
     let username = collect(&mut violations, check_username("/username", &new.username));
-    let choice = PolicyChoice::read(new.policy, new.policy_name);
+    let choice = PolicyChoice::read(new.policy, new.policy_name, new.everything);
     let choice = collect(&mut violations, choice);
     let certificates = collect(&mut violations, certificates_of(&new.certificates));
     violations.extend(labels::violations_of_credential(&new.labels));
@@ -148,7 +152,7 @@ async fn get_credential(
 /// are delivered only if their writer may publish them at that time, and their reader may subscribe
 /// to their topic. That also holds after a change of a label that the policy uses.
 ///
-/// After a new password the one before stays valid until the next change, so that no device is cut off.
+/// A new password ends the former one, and its connections. For an overlap, rotate a generated secret.
 #[utoipa::path(patch, path = "/v1/tenants/{tenant}/credentials/{credential}", tag = "credentials",
     params(("tenant" = String, Path, description = "Its id or slug"),
         ("credential" = String, Path, description = "Its id or user name"), WriteParams,
@@ -212,10 +216,10 @@ enum PasswordChange {
 
 impl Change {
     async fn read(app: &App, change: CredentialChange) -> Result<Self, ApiError> {
-        let policy = match (change.policy, change.policy_name) {
-            (None, None) => None,
-            (policy, name) => Some(PolicyChoice::read(policy.flatten(), name)?),
-        };
+        // In a merge patch, null is an order.
+        let is_lifted = change.policy == Some(None) && change.policy_name.is_none();
+        let everything = change.everything || is_lifted;
+        let policy = PolicyChoice::read(change.policy.flatten(), change.policy_name, everything)?;
         let certificates = change.certificates.as_deref().map(certificates_of);
         let certificates = certificates.transpose()?;
         let password = match (change.password, change.password_hash) {
@@ -287,27 +291,24 @@ impl LabelsChange {
 }
 
 impl PasswordChange {
-    /// Clients repeat a request whose answer was lost. Then the newest password is this one already, and adding it again
-    /// would end the one before.
+    /// A password that is set again keeps its hash, and so its connections. Clients repeat a request whose answer was lost.
     async fn update_of(
         self,
         app: &App,
         old: &CredentialRow,
     ) -> Result<Option<PasswordUpdate>, ApiError> {
         let newest = old.passwords.first().map(|password| &password.hash);
-        let is_known = match (&self, newest) {
-            (Self::End, newest) => newest.is_none(),
-            (Self::Set(..), None) => false,
-            (Self::Set(None, hash), Some(newest)) => hash == newest,
-            (Self::Set(Some(password), _), Some(newest)) => {
-                is_password(app, password, newest).await?
+        let hash = match (self, newest) {
+            (Self::End, newest) => return Ok(newest.map(|_| PasswordUpdate::End)),
+            (Self::Set(Some(password), _), Some(newest))
+                if is_password(app, &password, newest).await? =>
+            {
+                newest.clone()
             }
+            (Self::Set(_, hash), _) => hash,
         };
-        Ok(match self {
-            _ if is_known => None,
-            Self::End => Some(PasswordUpdate::End),
-            Self::Set(_, hash) => Some(PasswordUpdate::Add(hash)),
-        })
+        let is_as_before = newest == Some(&hash) && old.passwords.len() == 1;
+        Ok((!is_as_before).then_some(PasswordUpdate::Replace(hash)))
     }
 }
 

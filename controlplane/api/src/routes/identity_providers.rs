@@ -2,6 +2,7 @@
 
 use axum::response::{IntoResponse, Json, Response};
 use tessera_api_types::{IdentityProvider, IdentityProviderPut, Page};
+use tessera_domain::object::given_or_kept;
 use tessera_domain::sign_up::MAIL_DOMAINS_MAX;
 use tessera_domain::text_rule::SLUG;
 use tessera_domain::{Role, Scope, Violation};
@@ -114,17 +115,22 @@ async fn put_identity_provider(
                     None => {}
                 }
                 check_issuer(&app, &given.issuer)?;
-                check_hosted_domains(&given)?;
+                let (bound_to, domains) = before.as_ref().map_or_else(Default::default, |before| {
+                    let organization = before.organization.map(|id| id.to_string());
+                    (organization, before.hosted_domains.clone())
+                });
+                let organization = given_or_kept(given.organization, bound_to.as_deref());
                 let settings = ProviderSettings {
-                    organization: known_organization(tx, given.organization.as_deref()).await?,
+                    organization: known_organization(tx, organization.as_deref()).await?,
                     display_name: given.display_name.unwrap_or_else(|| name.to_string()),
                     name,
                     issuer: given.issuer,
                     client_id: given.client_id,
                     client_secret: given.client_secret.expose().to_owned(),
-                    hosted_domains: given.hosted_domains,
+                    hosted_domains: given.hosted_domains.unwrap_or(domains),
                     trusts_email: given.trust_email,
                 };
+                check_hosted_domains(&settings)?;
                 let mut after = shown(&app, tx.put_identity_provider(&settings).await?);
                 let audit = Audit::of("identity-providers", &after.name).after(&after);
                 let config = tx.config_revision().await?;
@@ -185,7 +191,7 @@ fn check_issuer(app: &App, issuer: &str) -> Result<(), Violation> {
     check_url(app, "/issuer", issuer)
 }
 
-fn check_hosted_domains(given: &IdentityProviderPut) -> Result<(), Violation> {
+fn check_hosted_domains(given: &ProviderSettings) -> Result<(), Violation> {
     let count = given.hosted_domains.len();
     if count > MAIL_DOMAINS_MAX {
         let detail = format!("must have at most {MAIL_DOMAINS_MAX} domains, has {count}");

@@ -34,10 +34,11 @@ use crate::request::audit::{Audit, Auditor};
 use crate::request::outcome::{Audited, Outcome};
 use crate::request::read::{Read, with_etag};
 use crate::request::write::Write;
+use crate::routes::tokens;
 use crate::routing::resource::text_schema;
 use crate::shape;
 use crate::templates::managed::refuse_copied_object;
-use crate::tenants::logins::{SharedPolicies, check_url};
+use crate::tenants::logins::{PolicyChoice, SharedPolicies, check_url, has_policy, unnamed_policy};
 use crate::tenants::object_limits::{check_counts, refuse_if_used};
 
 /// A type of object, as REST has it.
@@ -48,6 +49,8 @@ pub(crate) trait ObjectResource: Sized + Serialize + Send + 'static {
     const TYPE: ObjectType;
     /// What refusals call it.
     const WORD: &'static str;
+    /// Whether devices log in with it.
+    const IS_LOGIN: bool = false;
     /// The right to read it.
     const READ: Scope = Scope::CredentialsRead;
     /// The right to change it.
@@ -72,11 +75,34 @@ pub(crate) struct WriteContext<'a> {
     pub(crate) app: &'a App,
     pub(crate) tenant: TenantId,
     pub(crate) policies: &'a SharedPolicies,
+    /// Whether a new login must name its policy.
+    pub(crate) has_policy: bool,
     /// What it is so far, if it exists.
     pub(crate) former: Option<&'a TenantObject>,
 }
 
 impl WriteContext<'_> {
+    /// The policy of a login: the one that its body names, or else the one that it has.
+    fn policy(
+        &self,
+        rules: Option<PolicyRules>,
+        name: Option<String>,
+        everything: bool,
+    ) -> Result<Policy, Violation> {
+        if let Some(choice) = PolicyChoice::read(rules, name, everything)? {
+            return self.policies.find(choice);
+        }
+        match self.former.and_then(TenantObject::policy_of_devices) {
+            // The same write of a template can remove it.
+            Some(Policy::Shared(id)) if self.policies.get(*id).is_none() => {
+                let detail = "is required, because the policy that it had is removed";
+                Err(Violation::new("/policy_name", "policy_needed", detail))
+            }
+            Some(kept) => Ok(kept.clone()),
+            None => unnamed_policy(self.has_policy),
+        }
+    }
+
     /// The checked member `url` of a webhook.
     fn webhook_url(&self, given: String) -> Result<String, Violation> {
         let stored = match self.former {
@@ -200,7 +226,7 @@ pub(crate) async fn get<T: ObjectResource>(
     Ok(with_etag(row.revision, show::<T>(row, &how)))
 }
 
-/// Creates an object, or replaces it whole.
+/// Creates or replaces an object.
 pub(crate) async fn put<T: ObjectResource>(
     write: Write,
     tenant: &str,
@@ -229,6 +255,9 @@ pub(crate) async fn put<T: ObjectResource>(
                     app: &app,
                     tenant: tenant.id,
                     policies: &policies,
+                    has_policy: T::IS_LOGIN
+                        && former.is_none()
+                        && has_policy(tx, tenant.id).await?,
                     former: former.as_ref().map(|row| &row.object),
                 };
                 let object = T::object(value, checked_name(&name)?, &context)?;
@@ -265,7 +294,18 @@ pub(crate) async fn delete<T: ObjectResource>(
                     None,
                     &ShowContext::new(&policies, &tenant),
                 );
-                Ok(Outcome::gone(tx.delete_object(tenant.id, row.id).await?).audited(audit))
+                let successor = match T::TYPE == ObjectType::TokenIssuer {
+                    true => tokens::successor(tx, &tenant, &row).await?,
+                    false => None,
+                };
+                let config = tx.delete_object(tenant.id, row.id).await?;
+                let Some((id, successor)) = successor else {
+                    return Ok(Outcome::gone(config).audited(audit));
+                };
+                let new = tx.create_object(tenant.id, id, &successor).await?;
+                let how = ShowContext::new(&policies, &tenant);
+                let audit = audit_of::<T>(&name, Some(&row), Some(&new), &how);
+                Ok(Outcome::gone(new.config_revision).audited(audit))
             })
         })
         .await
@@ -475,7 +515,7 @@ macro_rules! object_operations {
         }
 
         #[utoipa::path(put, path = $one, tag = $tag,
-            summary = concat!("Creates one of the ", $words, ", or replaces it whole."),
+            summary = concat!("Creates one of the ", $words, ", or replaces it."),
             params(("tenant" = String, Path, description = "Its id or slug"),
                 ($part = String, Path, description = "Its name"), $crate::request::write::WriteParams,
                 ("If-Match" = Option<String>, Header, description = "The `ETag` that was read"),

@@ -119,12 +119,12 @@ async fn asked(
             return Err(Violation::new("/username", "one_of_two", detail).into());
         }
     };
-    if test.policy.is_none() && test.policy_name.is_none() {
+    let choice = PolicyChoice::read(test.policy.clone(), test.policy_name.clone(), false)?;
+    let Some(choice) = choice else {
         let detail = "is required, or `policy_name` or `policy` in its place";
         let own = own.ok_or_else(|| Violation::new("/credential", "missing", detail))?;
         return Ok((username, labels, own));
-    }
-    let choice = PolicyChoice::read(test.policy.clone(), test.policy_name.clone())?;
+    };
     let policies = SharedPolicies::read(tx, tenant).await?;
     let statements = |id| policies.get(id).map(|shared| shared.statements.clone());
     Ok((

@@ -3,10 +3,7 @@
 use axum::http::StatusCode;
 use axum::response::Response;
 use tessera_api_types::{ErrorCode, SignUp, SignUpSettings, SignUpSettingsPut};
-use tessera_domain::sign_up::{
-    MAILS_PER_MAILBOX, OTHER_PLANS_MAX, PLAN_DEFAULT, SIGN_UPS_PER_DAY_DEFAULT, SignUpRules,
-    mailbox_of,
-};
+use tessera_domain::sign_up::{MAILS_PER_MAILBOX, OTHER_PLANS_MAX, SignUpRules, mailbox_of};
 use tessera_domain::text::check_plan;
 use tessera_domain::user::check_email;
 use tessera_domain::{EmailAddress, Scope};
@@ -79,8 +76,8 @@ async fn put_sign_up_settings(
     write
         .on_platform(Scope::UsersWrite, &body.bytes, |tx| {
             Box::pin(async move {
-                let rules = checked(tx, given).await?;
                 let before = shown(tx.lock_sign_up_rules().await?);
+                let rules = checked(tx, given, before.clone()).await?;
                 precondition.check(before.revision)?;
                 known_plan(tx, "/plan", rules.plan.clone()).await?;
                 if rules.is_enabled {
@@ -161,13 +158,18 @@ async fn check_addresses_can_be_verified(tx: &mut Tx, app: &App) -> Result<(), A
     Err(ApiError::new(ErrorCode::MailOrProviderNeeded, detail))
 }
 
-async fn checked(tx: &mut Tx, given: SignUpSettingsPut) -> Result<SignUpRules, ApiError> {
+async fn checked(
+    tx: &mut Tx,
+    given: SignUpSettingsPut,
+    before: SignUpSettings,
+) -> Result<SignUpRules, ApiError> {
+    let other_plans = given.other_plans.unwrap_or(before.other_plans);
     let rules = SignUpRules {
         is_enabled: given.enabled,
-        plan: check_plan("/plan", given.plan.as_deref().unwrap_or(PLAN_DEFAULT))?,
-        other_plans: known_plans(tx, "/other_plans", &given.other_plans, OTHER_PLANS_MAX).await?,
-        mail_domains: given.mail_domains,
-        sign_ups_per_day: given.sign_ups_per_day.unwrap_or(SIGN_UPS_PER_DAY_DEFAULT),
+        plan: check_plan("/plan", &given.plan.unwrap_or(before.plan))?,
+        other_plans: known_plans(tx, "/other_plans", &other_plans, OTHER_PLANS_MAX).await?,
+        mail_domains: given.mail_domains.unwrap_or(before.mail_domains),
+        sign_ups_per_day: given.sign_ups_per_day.unwrap_or(before.sign_ups_per_day),
     };
     let violations = rules.violations();
     if violations.is_empty() {

@@ -34,6 +34,8 @@ pub(crate) fn resource() -> Resource {
 /// An issuer signs these tokens if it is named `tessera`, or that with a number such as `tessera-2`, has a shared key for
 /// HS256, the audience `tessera:TENANT`, a `policy_claim` and no `client_id_claim`, and is the only one with its `issuer`. If
 /// none fits, one is created under the first free name, with a copy of the policy of `tessera`.
+///
+/// Deleting that issuer revokes all its tokens. If it has a policy, an issuer with that policy and a new key takes its place.
 #[utoipa::path(post, path = "/v1/tenants/{tenant}/tokens", tag = "token issuers",
     params(("tenant" = String, Path, description = "Its id or slug")),
     request_body = NewToken,
@@ -98,6 +100,18 @@ async fn sign_first(
     let audit = objects::create::<TokenIssuer>(tx, tenant, id, &issuer).await?;
     let token = IssuerRows::read(tx, tenant).await?.sign(claims);
     Ok(token.ok_or_else(cannot_sign)?.audited(audit))
+}
+
+/// The issuer that takes the place of one that is about to be deleted, if any does.
+pub(super) async fn successor(
+    tx: &mut Tx,
+    tenant: &TenantRow,
+    deleted: &ObjectRow,
+) -> Result<Option<(ObjectId, TenantObject)>, ApiError> {
+    let (id, key) = (ObjectId::from_bytes(random_bytes()?), random_bytes()?);
+    let rows = IssuerRows::read(tx, tenant).await?;
+    let issuer = rows.issuers().successor(deleted.object.name(), id, &key);
+    Ok(issuer.map(|issuer| (id, TenantObject::TokenIssuer(issuer))))
 }
 
 fn cannot_sign() -> ApiError {

@@ -35,24 +35,31 @@ pub(crate) enum PolicyChoice {
 }
 
 impl PolicyChoice {
-    /// Reads `policy` and `policy_name`. Without both it is everything.
+    /// Reads `policy`, `policy_name` and `everything`. `None`: the body has none of them.
     pub(crate) fn read(
         policy: Option<PolicyRules>,
         name: Option<String>,
-    ) -> Result<Self, Violation> {
-        match (policy, name) {
-            (None, None) => Ok(Self::Own(Policy::AllowAll)),
+        everything: bool,
+    ) -> Result<Option<Self>, Violation> {
+        let choice = match (policy, name, everything) {
+            (None, None, false) => return Ok(None),
+            (None, None, true) => Self::Own(Policy::AllowAll),
             // A text that is no name at all finds nothing either. The database would not even take some of them.
-            (None, Some(name)) => name.parse().map(Self::Shared).map_err(|_| unknown_policy()),
-            (Some(policy), None) => {
+            (None, Some(name), false) => Self::Shared(name.parse().map_err(|_| unknown_policy())?),
+            (Some(policy), None, false) => {
                 let statements = policy.statements.into_iter().map(Statement::from);
-                policy::check("/policy/statements", statements.collect()).map(Self::Own)
+                Self::Own(policy::check("/policy/statements", statements.collect())?)
             }
-            (Some(_), Some(_)) => {
+            (Some(_), Some(_), false) => {
                 let detail = "cannot be combined with `policy`";
-                Err(Violation::new("/policy_name", "one_of_two", detail))
+                return Err(Violation::new("/policy_name", "one_of_two", detail));
             }
-        }
+            (_, _, true) => {
+                let detail = "cannot be combined with `policy` or `policy_name`";
+                return Err(Violation::new("/everything", "one_of_two", detail));
+            }
+        };
+        Ok(Some(choice))
     }
 
     /// The policy as it is stored.
@@ -65,6 +72,27 @@ impl PolicyChoice {
         let found = found.ok_or_else(unknown_policy)?;
         Ok(Policy::Shared(found.id))
     }
+}
+
+/// Whether a tenant has a policy: a shared one, or that of a token issuer, a certificate authority or a login webhook.
+pub(crate) async fn has_policy(tx: &mut Tx, tenant: TenantId) -> Result<bool, StoreError> {
+    let all = tx.all_objects(tenant).await?;
+    Ok(all.iter().any(|row| is_or_has_policy(&row.object)))
+}
+
+pub(crate) fn is_or_has_policy(object: &TenantObject) -> bool {
+    let own = object.policy_of_devices();
+    matches!(object, TenantObject::Policy(_)) || own.is_some_and(|own| *own != Policy::AllowAll)
+}
+
+/// The policy of a new login whose body names none. Where others are limited, that was most likely forgotten.
+pub(crate) fn unnamed_policy(has_policy: bool) -> Result<Policy, Violation> {
+    if !has_policy {
+        return Ok(Policy::AllowAll);
+    }
+    let detail = "is required once there is a policy: give `policy_name` (--policy), `policy` (--allow), or `everything` \
+        (--everything) to allow all topics";
+    Err(Violation::new("/policy", "policy_needed", detail))
 }
 
 /// All shared policies of a tenant.

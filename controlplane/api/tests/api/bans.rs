@@ -20,7 +20,7 @@ async fn a_ban_is_kept_as_it_was_written() {
         assert_eq!(&listed["data"][0][name], value);
     }
     let replacing = || {
-        rig.put(PATH, &json!({"usernames": ["eve"]}))
+        rig.put(PATH, &json!({"usernames": ["eve"], "addresses": []}))
             .header("if-match", created.header("etag"))
     };
     let replaced = replacing().expect(200).await.json();

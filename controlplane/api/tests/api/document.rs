@@ -113,7 +113,7 @@ impl Operation {
 }
 
 /// The document, made once: that takes a moment.
-fn document() -> &'static Value {
+pub(crate) fn document() -> &'static Value {
     static DOCUMENT: OnceLock<Value> = OnceLock::new();
     DOCUMENT.get_or_init(|| serde_json::from_str(&tessera_api::document::document_text()).unwrap())
 }

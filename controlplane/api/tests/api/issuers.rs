@@ -14,13 +14,19 @@ fn body(more: &Value) -> Value {
 }
 
 #[tokio::test]
-async fn an_issuer_with_keys_at_an_address_refuses_foreign_audiences_unless_it_is_told() {
+async fn an_issuer_with_either_kind_of_keys_refuses_foreign_audiences_unless_it_is_told() {
     let rig = Rig::start().await;
     rig.tenant("acme").await;
-    rig.put(PATH, &body(&json!({}))).expect(201).await;
+    let key = json!({"kty": "oct", "k": "BwcHBwcHBwcHBwcHBwcHBwcHBwcHBwcHBwcHBwcHBwc"});
+    let inline = json!({"issuer": "shop", "keys": {"keys": [key]}, "algorithms": ["HS256"]});
+    for (path, new) in [(PATH, body(&json!({}))), (&format!("{PATH}-2"), inline)] {
+        let created = rig.put(path, &new).expect(201).await;
+        assert_eq!(created.json()["any_audience"], false);
+    }
     for (given, expected) in [
         (json!({"any_audience": true}), json!(true)),
-        (json!({}), json!(false)),
+        (json!({}), json!(true)),
+        (json!({"issuer": "another"}), json!(false)),
         (json!({"audience": "mqtt"}), Value::Null),
         (
             json!({"audience": "mqtt", "any_audience": false}),

@@ -30,7 +30,7 @@ fn count(answer: &TestResponse, member: &str) -> usize {
 }
 
 #[tokio::test]
-async fn a_chosen_password_is_hashed_and_two_are_valid_during_a_change() {
+async fn a_chosen_password_is_hashed_and_ends_the_former_one() {
     let rig = Rig::start().await;
     rig.tenant("acme").await;
     let mut node = Node::open(&rig, 7, None, 0).await;
@@ -46,10 +46,10 @@ async fn a_chosen_password_is_hashed_and_two_are_valid_during_a_change() {
     let path = format!("{PATH}/sensor");
     let second = json!({"password": "second password"});
     let changed = rig.patch(&path, &second).expect(200).await;
-    assert_eq!(count(&changed, "passwords"), 2);
+    assert_eq!(count(&changed, "passwords"), 1);
     let record = told(node.change().await.body);
     assert!(password_matches(&record.passwords[0], b"second password"));
-    assert!(password_matches(&record.passwords[1], b"first password"));
+    assert_eq!(record.passwords.len(), 1);
     let repeated = rig.patch(&path, &second).expect(200).await;
     assert_eq!(
         repeated.header("etag"),
@@ -63,8 +63,14 @@ async fn a_chosen_password_is_hashed_and_two_are_valid_during_a_change() {
         .await;
     assert_eq!(third.field("/passwords/0/method"), "2b");
     let record = told(node.change().await.body);
-    assert_eq!(record.passwords.len(), 2);
-    assert!(password_matches(&record.passwords[1], b"second password"));
+    assert_eq!(record.passwords, [BCRYPT.parse().unwrap()]);
+    // Version 0.5.0 kept the former one too. Setting the newest again ends it.
+    let former = "insert into credential_passwords (tenant_id, credential_id, hash, generation)
+        select tenant_id, credential_id, replace(hash, '$10$', '$11$'), generation - 1 from credential_passwords";
+    rig.execute(former).await;
+    let again = rig.patch(&path, &json!({"password_hash": BCRYPT}));
+    assert_eq!(count(&again.expect(200).await, "passwords"), 1);
+    assert_eq!(told(node.change().await.body), record);
     let ended = rig
         .patch(&path, &json!({"password": null}))
         .expect(200)
@@ -200,7 +206,7 @@ async fn an_import_tells_what_became_of_each() {
     rig.put("/v1/tenants/acme/policies/device", &policy)
         .expect(201)
         .await;
-    let one = |username: &str| json!({"username": username, "password_hash": BCRYPT});
+    let one = |username: &str| json!({"username": username, "password_hash": BCRYPT, "policy_name": "device"});
     let with = |username: &str, member: &str, value: Value| {
         let mut one = one(username);
         one[member] = value;
@@ -239,6 +245,43 @@ async fn an_import_tells_what_became_of_each() {
             .await;
         assert_eq!(refused.field("/errors/0/code"), "invalid_count");
     }
+}
+
+#[tokio::test]
+async fn an_import_takes_credentials_with_only_certificates_or_without_any_secret() {
+    let rig = Rig::start().await;
+    rig.tenant("acme").await;
+    let [known, first, second] = ["aa", "bb", "cc"].map(|byte| byte.repeat(32));
+    let stored = json!({"username": "known", "certificates": [known]});
+    rig.post(PATH, &stored).expect(201).await;
+    let mut node = Node::open(&rig, 7, None, 0).await;
+    node.snapshot().await;
+    let body = json!({"credentials": [
+        {"username": "a", "certificates": [first, second]}, {"username": "b", "certificates": [second]},
+        {"username": "c", "certificates": [known]}, stored, {"username": "d", "certificates": ["none"]},
+        {"username": "b"}, {"username": "e", "password_hash": BCRYPT},
+    ]});
+    let done = rig.post(&format!("{PATH}/import"), &body).expect(200).await;
+    assert_eq!(done.number("/created"), 3);
+    for (at, code) in [
+        (1, "certificate_taken"),
+        (2, "certificate_taken"),
+        (3, "taken"),
+    ] {
+        assert_eq!(done.field(&format!("/results/{at}/errors/0/code")), code);
+    }
+    assert_eq!(done.field("/results/4/errors/0/pointer"), "/certificates/0");
+    for (name, certificates, passwords) in [("a", 2, 0), ("b", 0, 0), ("e", 0, 1)] {
+        let shown = rig.get(&format!("{PATH}/{name}")).expect(200).await;
+        let counts = ["certificates", "passwords", "secrets"].map(|member| count(&shown, member));
+        assert_eq!(counts, [certificates, passwords, 0], "{name}");
+    }
+    let pushed = loop {
+        if let Frame::Changes { mut changes, .. } = node.frame().await {
+            break told(changes.remove(0).body);
+        }
+    };
+    assert_eq!(json!(pushed.certificates), json!([first, second]));
 }
 
 #[tokio::test]
@@ -292,6 +335,7 @@ async fn an_import_does_not_use_plans_that_were_made_for_few_credentials() {
         url: rig.database.url(),
         connections_max: 1,
         timeout: Duration::from_secs(60),
+        server_key: Rig::server_key(),
     };
     let store = Store::open(options).await.unwrap();
     let name = |number: u32| format!("u{number}").parse::<DeviceUsername>().unwrap();
@@ -317,16 +361,14 @@ async fn an_import_does_not_use_plans_that_were_made_for_few_credentials() {
         id: CredentialId::new([1; 6], &name(number)),
         username: name(number),
         policy: Policy::AllowAll,
-        password: BCRYPT.parse().unwrap(),
+        password: BCRYPT.parse().ok(),
+        certificates: Vec::new(),
         labels: BTreeMap::new(),
     };
     let all: Vec<_> = (0..1_000).map(to_import).collect();
     let all: Vec<_> = all.iter().collect();
     let mut tx = store.begin(View::Tenant(tenant)).await.unwrap();
-    assert_eq!(
-        tx.import_credentials(tenant, &all).await.unwrap().len(),
-        990
-    );
+    assert_eq!(tx.import_credentials(tenant, &all).await.unwrap().len(), 10);
 }
 
 /// 100,000 users take a hundred requests: minutes, not hours.

@@ -53,6 +53,7 @@ mod metrics;
 mod migration_locks;
 mod objects;
 mod oidc;
+mod omissions;
 mod organizations;
 mod outage;
 mod own_limits;

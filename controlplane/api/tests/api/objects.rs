@@ -292,13 +292,13 @@ async fn a_resource_may_have_the_name_of_an_action() {
     assert_eq!(decision.json()["allowed"], true);
 
     let credentials = format!("{TENANT}/credentials");
-    let credential = json!({"username": "import"});
+    let credential = json!({"username": "import", "everything": true});
     rig.post(&credentials, &credential).expect(201).await;
 
     let authority = format!("{TENANT}/certificate-authorities/verification-code");
     let code = rig.post(&authority, &json!({})).expect(200).await;
     let (own, issued) = self::authority(&code.field("/code"));
-    let body = json!({"certificate": own, "verification": issued});
+    let body = json!({"certificate": own, "verification": issued, "everything": true});
     rig.put(&authority, &body).expect(201).await;
 
     for path in [policy, format!("{credentials}/import"), authority] {
@@ -399,6 +399,8 @@ async fn the_keys_of_a_token_issuer_are_checked_and_secret_ones_not_shown() {
     let created = rig.put(&path, &body).expect(201).await;
     assert_eq!(created.field("/keys/keys/0/kid"), "a");
     assert!(!created.text.contains(secret));
+    // An update would keep the keys and the algorithms.
+    let path = format!("{TENANT}/token-issuers/new");
     let with = |member: &str, value: Value| {
         let mut body = json!({"issuer": "shop", "keys_url": "https://login.example.com/keys"});
         body[member] = value;
@@ -435,7 +437,7 @@ async fn the_keys_of_a_token_issuer_are_checked_and_secret_ones_not_shown() {
         assert_eq!(refused.field("/errors/0/code"), code);
     }
     let body = with("policy", rules("up/{username}"));
-    let replaced = rig.put(&path, &body).expect(200).await;
-    assert_eq!(replaced.json()["algorithms"], json!(["RS256", "ES256"]));
-    assert_eq!(replaced.field("/username_claim"), "sub");
+    let created = rig.put(&path, &body).expect(201).await;
+    assert_eq!(created.json()["algorithms"], json!(["RS256", "ES256"]));
+    assert_eq!(created.field("/username_claim"), "sub");
 }

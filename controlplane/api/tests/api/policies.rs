@@ -189,14 +189,15 @@ async fn policies_are_refused_by_their_place_and_with_their_bound() {
 }
 
 #[tokio::test]
-async fn to_connect_has_no_topics() {
+async fn to_connect_stands_alone_and_may_name_client_ids() {
     let rig = Rig::start().await;
     rig.tenant("acme").await;
-    let policy = with("actions", json!(["connect"]));
+    let policy = with("actions", json!(["connect", "publish"]));
     let body = json!({"username": "sensor", "policy": policy});
     let refused = rig.post(PATH, &body).refused(422, "validation_failed");
     assert_eq!(refused.await.field("/errors/0/code"), "connect_alone");
-    let policy = json!({"statements": [{"effect": "deny", "actions": ["connect"]}]});
+    let policy = json!({"statements": [{"effect": "deny", "actions": ["connect"]},
+        {"effect": "allow", "actions": ["connect"], "topics": ["{username}"]}]});
     let body = json!({"username": "sensor", "policy": policy});
     rig.post(PATH, &body).expect(201).await;
 }

@@ -156,6 +156,27 @@ async fn an_issuer_that_is_written_back_with_a_policy_keeps_its_key_until_it_is_
 }
 
 #[tokio::test]
+async fn revoking_all_tokens_keeps_the_policy_of_their_issuer() {
+    let rig = Rig::start().await;
+    rig.tenant("acme").await;
+    let revoked = rig.post(TOKENS, &wanted()).expect(200).await;
+    let name = rig.get(ISSUER).expect(200).await.field("/issuer");
+    let policy = json!({"statements": statements()});
+    let narrowing = json!({"issuer": name, "policy": policy});
+    let narrowed = rig.put(ISSUER, &narrowing).expect(200).await;
+    rig.delete(ISSUER).expect(204).await;
+    let later = rig.post(TOKENS, &wanted()).expect(200).await;
+    let successor = rig.get(ISSUER).expect(200).await;
+    assert_eq!(successor.json()["policy"], policy);
+    // Nodes end the connections of an issuer whose id is gone.
+    assert_ne!(successor.field("/id"), narrowed.field("/id"));
+
+    let [issuer] = pushed_issuers(&rig).await.try_into().unwrap();
+    assert!(verify(&issuer, &later).is_ok());
+    assert_eq!(verify(&issuer, &revoked), Err(TokenError::Signature));
+}
+
+#[tokio::test]
 async fn an_issuer_of_the_tenant_with_the_same_name_stays_as_it_is() {
     let rig = Rig::start().await;
     rig.tenant("acme").await;
@@ -208,8 +229,7 @@ async fn a_mistake_in_a_further_issuer_does_not_widen_tokens() {
     rig.post(TOKENS, &wanted()).expect(200).await;
     let second = format!("{ISSUER}-2");
     let shown = rig.get(&second).expect(200).await.json();
-    // It lacks `policy_claim`.
-    let mut narrowing = json!({"policy": {"statements": statements()}});
+    let mut narrowing = json!({"policy": {"statements": statements()}, "policy_claim": ""});
     for member in ["issuer", "audience", "keys", "algorithms"] {
         narrowing[member] = shown[member].clone();
     }

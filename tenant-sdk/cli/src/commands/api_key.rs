@@ -55,7 +55,7 @@ enum Action {
 struct CreateArgs {
     /// Display name.
     name: String,
-    /// Role of the key. Default: admin.
+    /// Role of the key. Required for a platform key. Default for others: admin.
     #[arg(long, value_enum)]
     role: Option<RoleName>,
     /// Restrict the key to this scope, such as credentials:write. Repeatable. Organization keys can also have
@@ -107,12 +107,14 @@ impl ApiKeyArgs {
                 print(format, &found, || table(std::slice::from_ref(&found)))
             }
             Action::Create(args) => {
-                let made = keys()?.create(args).await;
+                let keys = keys()?;
+                let made = keys.create(args).await;
                 let made = made.context("creating an API key")?;
                 print(format, &made, || {
-                    let mut table = Table::new(&["name", "key", "id"]);
+                    let mut table = Table::new(&["name", "key", "id", "role", "reach"]);
                     let (name, id) = (made.key.name.clone(), made.key.id.to_string());
-                    table.row([name, made.secret.expose().to_owned(), id]);
+                    let secret = made.secret.expose().to_owned();
+                    table.row([name, secret, id, word(made.key.role), keys.reach()]);
                     table
                 })?;
                 note("Store the key now: it cannot be shown again.");
@@ -140,6 +142,14 @@ impl ApiKeyArgs {
 }
 
 impl Keys {
+    fn reach(&self) -> String {
+        match &self.owner {
+            Owner::Platform => "the platform: all tenants".to_owned(),
+            Owner::Organization(name) => format!("organization {name}"),
+            Owner::Tenant(name) => format!("tenant {name}"),
+        }
+    }
+
     async fn list(&self) -> Result<Vec<ApiKeyDetails>, Error> {
         let api = self.client.api();
         match &self.owner {
@@ -165,6 +175,10 @@ impl Keys {
 
     async fn create(&self, args: CreateArgs) -> anyhow::Result<CreatedApiKey> {
         let name = args.name;
+        if matches!(self.owner, Owner::Platform) && args.role.is_none() {
+            let advice = "give --tenant or --organization; a platform key reaches all tenants, and needs --role";
+            return Err(WrongArgument(advice.to_owned()).into());
+        }
         let mut new = match (&self.owner, args.role.unwrap_or(RoleName::Admin)) {
             (Owner::Platform, RoleName::Admin) => NewApiKey::new(name, Role::PlatformAdmin),
             (Owner::Platform, RoleName::Viewer) => NewApiKey::new(name, Role::PlatformViewer),

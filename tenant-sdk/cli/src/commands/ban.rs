@@ -3,7 +3,7 @@
 use tessera_api_types::{Ban, BanPut, ObjectInfo};
 use time::OffsetDateTime;
 
-use super::objects::{ObjectAction, Printed, SetArgs};
+use super::objects::{ObjectAction, Printed, SetArgs, given_list};
 use crate::access::ApiArgs;
 use crate::output::Table;
 use crate::units::{future_time, time_text};
@@ -20,7 +20,8 @@ pub(crate) struct BanArgs {
 enum Action {
     #[command(flatten)]
     Object(ObjectAction),
-    /// Create or replace a ban. Matching clients are disconnected.
+    /// Create or update a ban. Matching clients are disconnected. Updates keep the kinds of values that you omit, and an
+    /// empty value removes one kind.
     Set {
         #[command(flatten)]
         set: SetArgs,
@@ -61,9 +62,9 @@ impl BanArgs {
                 until,
             } => {
                 let mut put = BanPut::default();
-                put.client_ids = values.client_ids;
-                put.usernames = values.usernames;
-                put.addresses = values.addresses;
+                put.client_ids = given_list(&values.client_ids);
+                put.usernames = given_list(&values.usernames);
+                put.addresses = given_list(&values.addresses);
                 put.reason = reason.unwrap_or_default();
                 put.expires_at = until;
                 set.put::<Ban>(&client, format, &put).await

@@ -42,6 +42,7 @@ enum Action {
     /// Create a credential. Its secret is shown only once.
     Create(Box<CreateArgs>),
     /// Change a credential's permissions. Applies to connected devices immediately.
+    #[command(group(clap::ArgGroup::new("rights").required(true).multiple(true).args(["allow", "deny", "policy", "everything"])))]
     Policy {
         /// Tenant ID or slug.
         tenant: String,
@@ -49,17 +50,10 @@ enum Action {
         credential: String,
         #[command(flatten)]
         policy: PolicyArgs,
-        /// Allow everything in the tenant.
-        #[arg(
-            long,
-            conflicts_with_all = ["allow", "deny", "policy"],
-            required_unless_present_any = ["allow", "deny", "policy"]
-        )]
-        everything: bool,
         #[command(flatten)]
         wait: WaitArgs,
     },
-    /// Change a credential's password or certificates. The previous password stays valid until the next change.
+    /// Change a credential's password or certificates. A new password ends the previous one and its connections.
     Login(Box<ChangeLoginArgs>),
     /// Set or remove labels. If the policy uses one as `{label.NAME}`, connected devices follow at once.
     Label(LabelArgs),
@@ -131,6 +125,10 @@ struct CreateArgs {
     /// Generate a secret in addition to the password or certificate.
     #[arg(long)]
     with_secret: bool,
+    /// Generate no secret. The credential then gives its policy and labels to whoever logs in under its name through a
+    /// certificate authority, token issuer or login webhook.
+    #[arg(long, conflicts_with_all = ["with_secret", "short_secret"])]
+    no_secret: bool,
     /// Label to add. Repeatable.
     #[arg(long = "label", value_name = "KEY=VALUE", value_parser = key_value)]
     labels: Vec<(String, String)>,
@@ -225,14 +223,12 @@ impl CredentialArgs {
                 tenant,
                 credential,
                 policy,
-                everything: _,
                 wait,
             } => {
                 let mut to = CredentialChange::default();
-                match policy.choice() {
-                    (policy, None) => to.policy = Some(policy),
-                    (_, name) => to.policy_name = name,
-                }
+                let rules;
+                (rules, to.policy_name, to.everything) = policy.choice();
+                to.policy = rules.map(Some);
                 change(api, &tenant, format, &credential, &to, wait).await
             }
             Action::Login(login) => login.run(&client, format).await,
@@ -285,10 +281,10 @@ impl CreateArgs {
     async fn run(self, client: &Client, format: Format) -> anyhow::Result<()> {
         let username = &self.username;
         let mut new = NewCredential::new(username.as_str());
-        (new.policy, new.policy_name) = self.policy.choice();
+        (new.policy, new.policy_name, new.everything) = self.policy.choice();
         self.login.add_to(&mut new)?;
         new.secret_form = self.secret_form.form();
-        new.secret = self.with_secret.then_some(true);
+        new.secret = (self.with_secret || self.no_secret).then_some(self.with_secret);
         new.labels = self.labels.into_iter().collect();
         let call = client.api().create_credential(&self.tenant, &new);
         let made = call.wait(self.wait.wait()).await;

@@ -7,7 +7,7 @@ use tessera_api_types::{
     CertificateAuthority, CertificateAuthorityPut, ObjectInfo, TokenIssuer, TokenIssuerPut,
 };
 
-use super::objects::{MANAGED_BY, ObjectAction, Printed, SetArgs, managed_by};
+use super::objects::{MANAGED_BY, ObjectAction, Printed, SetArgs, given_list, managed_by};
 use super::policy_args::{PolicyArgs, policy_text};
 use crate::access::ApiArgs;
 use crate::input::read_text;
@@ -26,7 +26,7 @@ pub(crate) struct TokenIssuerArgs {
 enum IssuerAction {
     #[command(flatten)]
     Object(ObjectAction),
-    /// Create or replace a token issuer.
+    /// Create or update a token issuer. Updates keep the options that you omit, and an empty value removes one.
     Set(Box<SetIssuerArgs>),
 }
 
@@ -40,12 +40,11 @@ struct SetIssuerArgs {
     /// Expected `aud` claim.
     #[arg(long)]
     audience: Option<String>,
-    /// Accept tokens for any audience. Otherwise `aud` must be absent or `tessera:TENANT`. Default: false with --keys-url,
-    /// true with --keys-file.
+    /// Accept tokens for any audience. Otherwise `aud` must be absent or `tessera:TENANT`.
     #[arg(long, value_name = "BOOL", conflicts_with = "audience", num_args = 0..=1, require_equals = true, default_missing_value = "true")]
     any_audience: Option<bool>,
-    /// JSON Web Key Set (JWKS) file with the signing keys.
-    #[arg(long, value_name = "FILE", required_unless_present = "keys_url")]
+    /// JSON Web Key Set (JWKS) file with the signing keys. A new issuer needs this or --keys-url.
+    #[arg(long, value_name = "FILE")]
     keys_file: Option<PathBuf>,
     /// HTTPS URL of the JWKS.
     #[arg(long, value_name = "URL", conflicts_with = "keys_file")]
@@ -53,9 +52,9 @@ struct SetIssuerArgs {
     /// Allowed algorithm. Repeatable. Default: RS256 and ES256.
     #[arg(long = "algorithm", value_name = "NAME", value_parser = word::<tessera_tenancy::object::TokenAlgorithm>)]
     algorithms: Vec<tessera_tenancy::object::TokenAlgorithm>,
-    /// Claim that holds the username.
-    #[arg(long, value_name = "CLAIM", default_value = "sub")]
-    username_claim: String,
+    /// Claim that holds the username. Default: sub.
+    #[arg(long, value_name = "CLAIM")]
+    username_claim: Option<String>,
     /// Claim that the client ID must match.
     #[arg(long, value_name = "CLAIM")]
     client_id_claim: Option<String>,
@@ -86,7 +85,7 @@ enum AuthorityAction {
         /// Tenant ID or slug.
         tenant: String,
     },
-    /// Register or replace a certificate authority.
+    /// Register or update a certificate authority. Updates keep the options that you omit.
     Set {
         #[command(flatten)]
         set: SetArgs,
@@ -120,7 +119,7 @@ impl TokenIssuerArgs {
 impl SetIssuerArgs {
     fn put(&self) -> anyhow::Result<TokenIssuerPut> {
         let mut put = TokenIssuerPut::default();
-        (put.policy, put.policy_name) = self.policy.choice();
+        (put.policy, put.policy_name, put.everything) = self.policy.choice();
         put.issuer.clone_from(&self.issuer);
         put.audience.clone_from(&self.audience);
         put.any_audience = self.any_audience;
@@ -130,10 +129,10 @@ impl SetIssuerArgs {
         }
         put.keys_url.clone_from(&self.keys_url);
         put.algorithms.clone_from(&self.algorithms);
-        put.username_claim.clone_from(&self.username_claim);
+        put.username_claim = self.username_claim.clone().unwrap_or_default();
         put.client_id_claim.clone_from(&self.client_id_claim);
         put.policy_claim.clone_from(&self.policy_claim);
-        put.variable_claims.clone_from(&self.variable_claims);
+        put.variable_claims = given_list(&self.variable_claims);
         Ok(put)
     }
 }
@@ -162,7 +161,7 @@ impl CertificateAuthorityArgs {
                 policy,
             } => {
                 let mut put = CertificateAuthorityPut::default();
-                (put.policy, put.policy_name) = policy.choice();
+                (put.policy, put.policy_name, put.everything) = policy.choice();
                 put.certificate = certificates_in(&certificate_file)?;
                 put.verification = verification_file
                     .as_deref()

@@ -55,7 +55,7 @@ impl LoginArgs {
         Ok(())
     }
 
-    /// The change that adds the password and replaces the certificates.
+    /// The change that replaces the password and the certificates.
     pub(crate) fn change(&self) -> anyhow::Result<CredentialChange> {
         let mut change = CredentialChange::default();
         let password = self.password_file.as_deref().map(secret_in).transpose()?;

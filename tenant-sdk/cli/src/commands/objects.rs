@@ -107,7 +107,7 @@ impl ObjectAction {
 }
 
 impl SetArgs {
-    /// Creates the object, or replaces it whole.
+    /// Creates or replaces the object.
     pub(crate) async fn put<T: Printed>(
         self,
         client: &Client,
@@ -143,6 +143,12 @@ pub(crate) fn show_written<T: Printed>(
     }
     note_applied("written", written.info().applied);
     Ok(())
+}
+
+/// The values of a repeatable option that an update keeps unless it is given. An empty value gives an empty list.
+pub(super) fn given_list(values: &[String]) -> Option<Vec<String>> {
+    let filled = values.iter().filter(|value| !value.is_empty());
+    (!values.is_empty()).then(|| filled.cloned().collect())
 }
 
 /// The cell of the column [`MANAGED_BY`].

@@ -5,7 +5,7 @@ use tessera_api_types::{DeviceAction, PolicyEffect, PolicyRule, PolicyRules};
 #[derive(Debug, Clone, PartialEq, Eq)]
 struct Rule {
     action: DeviceAction,
-    /// `None`: the action is `connect`.
+    /// `None`: `connect` with any client ID.
     topic: Option<String>,
 }
 
@@ -13,7 +13,8 @@ struct Rule {
 #[derive(Debug, clap::Args)]
 pub(crate) struct RuleArgs {
     /// Allow an action on a topic filter: `publish`, `subscribe`, `publish_retained`, `will` or `subscribe_shared`. Filters
-    /// can use `{username}`, `{client_id}`, `{label.NAME}` and `{claim.NAME}`. Anything not allowed is denied. Repeatable.
+    /// can use `{username}`, `{client_id}`, `{label.NAME}` and `{claim.NAME}`. Anything not allowed is denied.
+    /// `connect={username}` allows only that client ID. Repeatable.
     #[arg(long, value_name = "ACTION=FILTER", value_parser = rule)]
     allow: Vec<Rule>,
     /// Deny an action on a topic filter, overriding --allow. `--deny connect` denies connecting. Repeatable.
@@ -21,7 +22,7 @@ pub(crate) struct RuleArgs {
     deny: Vec<Rule>,
 }
 
-/// The options that say which policy a device has. Without them it may do everything in its tenant.
+/// The options that say which policy a login has. Without them it keeps the one that it had.
 #[derive(Debug, clap::Args)]
 pub(crate) struct PolicyArgs {
     #[command(flatten)]
@@ -29,6 +30,9 @@ pub(crate) struct PolicyArgs {
     /// Attach a shared policy: see `tessera policy`.
     #[arg(long, value_name = "NAME", conflicts_with_all = ["allow", "deny"])]
     policy: Option<String>,
+    /// Allow everything in the tenant. Once the tenant has a policy, a new login needs this, --policy or --allow.
+    #[arg(long, conflicts_with_all = ["allow", "deny", "policy"])]
+    everything: bool,
 }
 
 impl RuleArgs {
@@ -40,13 +44,15 @@ impl RuleArgs {
             (PolicyEffect::Deny, &self.deny),
         ] {
             for action in DeviceAction::ALL {
-                let of_action = || rules.iter().filter(|rule| rule.action == action);
-                if of_action().next().is_some() {
-                    let topics = of_action().filter_map(|rule| rule.topic.clone());
+                let of_action = rules.iter().filter(|rule| rule.action == action);
+                let topics: Vec<_> = of_action.map(|rule| rule.topic.clone()).collect();
+                if !topics.is_empty() {
+                    // A rule for any client ID covers those for some.
+                    let topics: Option<Vec<String>> = topics.into_iter().collect();
                     statements.push(PolicyRule {
                         effect,
                         actions: vec![action],
-                        topics: topics.collect(),
+                        topics: topics.unwrap_or_default(),
                     });
                 }
             }
@@ -56,9 +62,9 @@ impl RuleArgs {
 }
 
 impl PolicyArgs {
-    /// The rules that the options describe, and the name of the shared policy. At most one of them is there.
-    pub(crate) fn choice(&self) -> (Option<PolicyRules>, Option<String>) {
-        (self.rules.policy(), self.policy.clone())
+    /// The members `policy`, `policy_name` and `everything` of a request. At most one of them is set.
+    pub(crate) fn choice(&self) -> (Option<PolicyRules>, Option<String>, bool) {
+        (self.rules.policy(), self.policy.clone(), self.everything)
     }
 }
 
@@ -110,7 +116,6 @@ fn rule(text: &str) -> Result<Rule, String> {
             "the action must be one of {}",
             DeviceAction::ALL.map(DeviceAction::as_str).join(", ")
         )),
-        (Some(DeviceAction::Connect), Some(_)) => Err("connect does not take a filter".to_owned()),
         (Some(DeviceAction::Connect), None) => Ok(Rule {
             action: DeviceAction::Connect,
             topic: None,
@@ -134,17 +139,27 @@ mod tests {
     #[test]
     fn options_become_a_policy_and_are_printed_in_the_same_form() {
         let line = "x --allow publish=up/{username} --deny subscribe=a=b --allow publish=up/all --deny connect";
-        let (policy, name) = Line::parse_from(line.split(' ')).policy.choice();
+        let (policy, name, _) = Line::parse_from(line.split(' ')).policy.choice();
         assert_eq!(policy.as_ref().unwrap().statements.len(), 3);
         assert_eq!(
             policy_text(policy.as_ref(), name.as_deref()),
             "allow publish=up/{username}, allow publish=up/all, deny subscribe=a=b, deny connect"
         );
-        let (policy, name) = Line::parse_from(["x", "--policy", "main"]).policy.choice();
+        let (policy, name, _) = Line::parse_from(["x", "--policy", "main"]).policy.choice();
         assert_eq!((policy, name.as_deref()), (None, Some("main")));
-        assert_eq!(Line::parse_from(["x"]).policy.choice(), (None, None));
-        for refused in ["publish", "connect=a", "=a", "fly=a"] {
+        assert_eq!(Line::parse_from(["x"]).policy.choice(), (None, None, false));
+        for refused in ["publish", "=a", "fly=a"] {
             assert!(Line::try_parse_from(["x", "--allow", refused]).is_err());
         }
+    }
+
+    #[test]
+    fn connect_takes_client_ids_unless_a_rule_names_none() {
+        let line = "x --allow connect={username} --deny connect=a --deny connect";
+        let (policy, ..) = Line::parse_from(line.split(' ')).policy.choice();
+        assert_eq!(
+            policy_text(policy.as_ref(), None),
+            "allow connect={username}, deny connect"
+        );
     }
 }

@@ -31,7 +31,7 @@ pub(crate) struct LoginWebhookArgs {
 enum LoginAction {
     #[command(flatten)]
     Object(ObjectAction),
-    /// Create or replace a login webhook. Its signing secret is shown once, and kept on updates.
+    /// Create or update a login webhook. Its signing secret is shown once. Updates keep it, and all options that you omit.
     Set {
         #[command(flatten)]
         set: SetArgs,
@@ -125,7 +125,7 @@ impl LoginWebhookArgs {
                 policy,
             } => {
                 let mut put = LoginWebhookPut::default();
-                (put.policy, put.policy_name) = policy.choice();
+                (put.policy, put.policy_name, put.everything) = policy.choice();
                 put.url = url;
                 put.cache_seconds = cache_seconds;
                 set.put::<LoginWebhook>(&client, format, &put).await

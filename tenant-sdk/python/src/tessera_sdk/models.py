@@ -228,9 +228,9 @@ class Ban(TypedDict):
     updated_at: str
     """When it was last changed."""
     addresses: NotRequired[list[str]]
-    """IP addresses, or networks such as `192.0.2.0/24`; at most 50."""
+    """IP addresses, or networks such as `192.0.2.0/24`."""
     client_ids: NotRequired[list[str]]
-    """Whole client identifiers; at most 50."""
+    """Whole client identifiers."""
     expires_at: NotRequired[str | None]
     """When it ends, to the second; never if it is null or absent. A ban that has ended stays until it is
     deleted.
@@ -238,15 +238,17 @@ class Ban(TypedDict):
     reason: NotRequired[str]
     """Why, for people; at most 256 characters. Devices are not told."""
     usernames: NotRequired[list[Username]]
-    """Whole user names, without the tenant; at most 50."""
+    """Whole user names, without the tenant."""
 
 
 class BanPut(TypedDict):
-    """`PUT /v1/tenants/{tenant}/bans/{ban}`. One of the three lists must have a value."""
+    """`PUT /v1/tenants/{tenant}/bans/{ban}`. One of the three lists must have a value. A list that is absent or
+    null keeps its values, and an empty one removes them.
+    """
 
-    addresses: NotRequired[list[str]]
+    addresses: NotRequired[list[str] | None]
     """IP addresses, or networks such as `192.0.2.0/24`; at most 50."""
-    client_ids: NotRequired[list[str]]
+    client_ids: NotRequired[list[str] | None]
     """Whole client identifiers; at most 50."""
     expires_at: NotRequired[datetime | str | None]
     """When it ends, to the second; never if it is null or absent. A ban that has ended stays until it is
@@ -254,7 +256,7 @@ class BanPut(TypedDict):
     """
     reason: NotRequired[str]
     """Why, for people; at most 256 characters. Devices are not told."""
-    usernames: NotRequired[list[Username]]
+    usernames: NotRequired[list[Username] | None]
     """Whole user names, without the tenant; at most 50."""
 
 
@@ -504,10 +506,11 @@ class PolicyStatement(TypedDict):
     effect: PolicyEffect
     """Which of the two."""
     topics: NotRequired[list[TopicFilter]]
-    """1 to 16 topic filters; none if the action is `connect`. A level may be `{username}` or `{client_id}`,
-    which stand for the device's own, `{label.NAME}` for a label of its credential, or `{claim.NAME}` for a
-    claim of its token. Such a value has 1 to 128 bytes, no `+ # / { }` or control character, and no `$` in
-    front. Without one, an allowed filter matches nothing, and a denied one everything from that level on.
+    """1 to 16 topic filters. For `connect` they are optional, and are patterns of client identifiers, such as
+    `{username}`. A level may be `{username}` or `{client_id}`, which stand for the device's own,
+    `{label.NAME}` for a label of its credential, or `{claim.NAME}` for a claim of its token. Such a value has
+    1 to 128 bytes, no `+ # / { }` or control character, and no `$` in front. Without one, an allowed filter
+    matches nothing, and a denied one everything from that level on.
     """
 
 
@@ -550,24 +553,33 @@ class CertificateAuthority(TypedDict):
     certificate: str
     """Its own certificate, in PEM form."""
     policy: NotRequired[Policy | None]
-    """What its devices may do; everything in their tenant if it is null or absent."""
+    """What its devices may do. A response has null for everything in their tenant. Once the tenant has a policy,
+    a new one needs `policy`, `policy_name` or `everything`.
+    """
     policy_name: NotRequired[str | None]
     """The name of a shared policy, in place of `policy`."""
     username_from: NotRequired[CertificateField | None]
-    """What in a device's certificate is its user name; `common_name` if it is absent."""
+    """What in a device's certificate is its user name. Default: `common_name`."""
 
 
 class CertificateAuthorityPut(TypedDict):
-    """`PUT /v1/tenants/{tenant}/certificate-authorities/{certificate_authority}`"""
+    """`PUT /v1/tenants/{tenant}/certificate-authorities/{certificate_authority}`
+
+    A field that is absent or null keeps what it had. Its default is only for a new one.
+    """
 
     certificate: str
     """Its own certificate, in PEM form."""
+    everything: NotRequired[bool]
+    """In place of `policy`: its devices may do everything in their tenant."""
     policy: NotRequired[Policy | None]
-    """What its devices may do; everything in their tenant if it is null or absent."""
+    """What its devices may do. A response has null for everything in their tenant. Once the tenant has a policy,
+    a new one needs `policy`, `policy_name` or `everything`.
+    """
     policy_name: NotRequired[str | None]
     """The name of a shared policy, in place of `policy`."""
     username_from: NotRequired[CertificateField | None]
-    """What in a device's certificate is its user name; `common_name` if it is absent."""
+    """What in a device's certificate is its user name. Default: `common_name`."""
     verification: NotRequired[str | None]
     """A certificate that the authority issued, whose common name is a verification code: it shows that the
     authority is yours. Needed whenever `certificate` is new.
@@ -918,7 +930,9 @@ class Credential(TypedDict):
     mqtt_username: str
     """What the device sends as MQTT user name: `<tenant slug>.<username>`."""
     passwords: NotRequired[list[LivePassword]]
-    """Its valid passwords that were chosen or imported, the newest first: at most two."""
+    """Its password that was chosen or imported. One that was changed in version 0.5.0 or before may have two,
+    the newest first.
+    """
     policy: NotRequired[Policy | None]
     """What its devices may do; null is everything in their tenant."""
     policy_name: NotRequired[str | None]
@@ -956,6 +970,8 @@ class CredentialCreate(TypedDict):
 
     certificates: NotRequired[list[str]]
     """At most two client certificates: each in PEM form, or its SHA-256 fingerprint."""
+    everything: NotRequired[bool]
+    """In place of `policy`: its devices may do everything in their tenant."""
     labels: NotRequired[Labels | None]
     """At most 32 labels, with at most 2,048 bytes of names and values together."""
     password: NotRequired[Password | None]
@@ -965,12 +981,15 @@ class CredentialCreate(TypedDict):
     `$salted-sha512$…`.
     """
     policy: NotRequired[Policy | None]
-    """What its devices may do; everything in their tenant if it is null or absent."""
+    """What its devices may do. Once the tenant has a policy, one of `policy`, `policy_name` and `everything` is
+    required.
+    """
     policy_name: NotRequired[str | None]
     """The name of a shared policy, in place of `policy`."""
     secret: NotRequired[bool | None]
     """Whether it gets a generated secret. If this is absent, it gets one unless it has a password or a
-    certificate.
+    certificate. A credential with none of these gives its policy and labels to whoever proves its name to a
+    certificate authority, a token issuer or a login webhook.
     """
     secret_form: NotRequired[SecretForm]
     """How long the generated secret is."""
@@ -981,12 +1000,18 @@ class CredentialCreate(TypedDict):
 class ImportedCredential(TypedDict):
     """One credential of an import. It gets no generated secret."""
 
+    certificates: NotRequired[list[str]]
+    """As for a new credential."""
+    everything: NotRequired[bool]
+    """In place of `policy`: its devices may do everything in their tenant."""
     labels: NotRequired[dict[str, str] | None]
     """As for a new credential."""
-    password_hash: Secret
+    password_hash: NotRequired[Secret | None]
     """The hash of its password, as for a new credential."""
     policy: NotRequired[Policy | None]
-    """What its devices may do; everything in their tenant if it is null or absent."""
+    """What its devices may do. Once the tenant has a policy, one of `policy`, `policy_name` and `everything` is
+    required.
+    """
     policy_name: NotRequired[str | None]
     """The name of a shared policy, in place of `policy`."""
     username: str
@@ -1009,14 +1034,16 @@ class CredentialPatch(TypedDict):
 
     certificates: NotRequired[list[str]]
     """All client certificates that it accepts from now on."""
+    everything: NotRequired[bool]
+    """In place of `policy`: its devices may do everything in their tenant."""
     labels: NotRequired[LabelsPatch | None]
     """Labels to set, by name; one that is null is removed. Null removes all."""
     password: NotRequired[Password | None]
-    """A new password. The one before stays valid until the next. Null ends all passwords."""
+    """A new password. It ends the former one and its connections. Null only ends that."""
     password_hash: NotRequired[Secret]
     """The hash of a new password, in place of `password`."""
     policy: NotRequired[Policy | None]
-    """Another policy, whole; null is everything in their tenant."""
+    """Another policy, whole. Null says the same as `everything`."""
     policy_name: NotRequired[str]
     """The name of a shared policy, in place of `policy`."""
     secret: NotRequired[bool]
@@ -1045,7 +1072,9 @@ class CredentialWithSecret(TypedDict):
     mqtt_username: str
     """What the device sends as MQTT user name: `<tenant slug>.<username>`."""
     passwords: NotRequired[list[LivePassword]]
-    """Its valid passwords that were chosen or imported, the newest first: at most two."""
+    """Its password that was chosen or imported. One that was changed in version 0.5.0 or before may have two,
+    the newest first.
+    """
     policy: NotRequired[Policy | None]
     """What its devices may do; null is everything in their tenant."""
     policy_name: NotRequired[str | None]
@@ -1695,10 +1724,6 @@ MailDomain = str
 """The domain of email addresses, in lower case."""
 
 
-OrganizationName = str
-"""The id or slug of an organization."""
-
-
 class IdentityProviderPut(TypedDict):
     """`PUT /v1/platform/identity-providers/{identity_provider}`"""
 
@@ -1708,17 +1733,17 @@ class IdentityProviderPut(TypedDict):
     """The secret of that client."""
     display_name: NotRequired[DisplayName | None]
     """For people; the name unless given."""
-    hosted_domains: NotRequired[list[MailDomain]]
+    hosted_domains: NotRequired[list[MailDomain] | None]
     """Admits only accounts of these domains of Google Workspace, by the claim `hd`. A bound provider at Google
-    needs one.
+    needs one. If this is absent or null, they stay as they are. An empty list admits all.
     """
     issuer: str
     """The `iss` of its ID tokens, letter for letter: an HTTPS address without a query. Its endpoints are read
     from `/.well-known/openid-configuration` below it.
     """
-    organization: NotRequired[OrganizationName | None]
+    organization: NotRequired[str | None]
     """Binds it to an organization: everybody who signs in through it joins that one as `viewer`, and reaches no
-    other.
+    other. If this is absent or null, it stays as it is. An empty text unbinds it.
     """
     trust_email: NotRequired[bool]
     """Counts the addresses of newcomers as verified, whatever the provider says. Set it only if its users cannot
@@ -2388,11 +2413,13 @@ class LoginWebhook(TypedDict):
     updated_at: str
     """When it was last changed."""
     cache_seconds: NotRequired[int | None]
-    """How long an answer holds that allows a login: up to 86,400; 60 if it is absent."""
+    """How long an answer holds that allows a login: up to 86,400. Default: 60."""
     former_secret_expires_at: NotRequired[str]
     """After a rotation: until when requests are also signed with the former secret."""
     policy: NotRequired[Policy | None]
-    """What its devices may do at most; everything in their tenant if it is null or absent."""
+    """What its devices may do at most. A response has null for everything in their tenant. Once the tenant has a
+    policy, a new one needs `policy`, `policy_name` or `everything`.
+    """
     policy_name: NotRequired[str | None]
     """The name of a shared policy, in place of `policy`."""
     secret: NotRequired[Secret]
@@ -2404,12 +2431,19 @@ class LoginWebhook(TypedDict):
 
 
 class LoginWebhookPut(TypedDict):
-    """`PUT /v1/tenants/{tenant}/login-webhooks/{login_webhook}`"""
+    """`PUT /v1/tenants/{tenant}/login-webhooks/{login_webhook}`
+
+    A field that is absent or null keeps what it had. Its default is only for a new one.
+    """
 
     cache_seconds: NotRequired[int | None]
-    """How long an answer holds that allows a login: up to 86,400; 60 if it is absent."""
+    """How long an answer holds that allows a login: up to 86,400. Default: 60."""
+    everything: NotRequired[bool]
+    """In place of `policy`: its devices may do everything in their tenant."""
     policy: NotRequired[Policy | None]
-    """What its devices may do at most; everything in their tenant if it is null or absent."""
+    """What its devices may do at most. A response has null for everything in their tenant. Once the tenant has a
+    policy, a new one needs `policy`, `policy_name` or `everything`.
+    """
     policy_name: NotRequired[str | None]
     """The name of a shared policy, in place of `policy`."""
     url: str
@@ -2929,6 +2963,10 @@ class OrganizationLimitsPut(TypedDict):
     """The plans that it may choose for its tenants: only `free` unless given."""
     tenants: NotRequired[int | None]
     """Tenants at most: 3 unless given; null is unlimited."""
+
+
+OrganizationName = str
+"""The id or slug of an organization."""
 
 
 PostalAddress = str
@@ -3955,22 +3993,22 @@ class SignUpSettings(TypedDict):
 
 
 class SignUpSettingsPut(TypedDict):
-    """`PUT /v1/platform/sign-up`. A field that is left out gets its default."""
+    """`PUT /v1/platform/sign-up`. A field that is absent or null keeps what it had."""
 
     enabled: bool
     """Whether sign-up is open. That needs `--public-url`, and mail or a provider that is bound to no
     organization.
     """
-    mail_domains: NotRequired[list[MailDomain]]
+    mail_domains: NotRequired[list[MailDomain] | None]
     """The domains that email addresses may have, without their subdomains. If there is none, every domain is
     allowed.
     """
-    other_plans: NotRequired[list[PlanName]]
+    other_plans: NotRequired[list[PlanName] | None]
     """The other plans that it may choose, or change to. Organizations that exist keep their own list."""
     plan: NotRequired[PlanName | None]
-    """The first plan that a new organization may choose for its tenants; `free` unless given."""
+    """The first plan that a new organization may choose for its tenants; `free` at first."""
     sign_ups_per_day: NotRequired[int | None]
-    """The most sign-ups in 24 hours; 100 unless given. One by mail counts when its mail is sent."""
+    """The most sign-ups in 24 hours; 100 at first. One by mail counts when its mail is sent."""
 
 
 class SingleSignOn(TypedDict):
@@ -4126,18 +4164,18 @@ class TokenIssuer(TypedDict):
     updated_at: str
     """When it was last changed."""
     algorithms: NotRequired[list[TokenAlgorithm]]
-    """The algorithms that may be used. If there are none: RS256 and ES256."""
+    """The algorithms that may be used. An empty list says the same as none. Default: RS256 and ES256."""
     any_audience: NotRequired[bool | None]
     """In place of `audience`: whether a token may be made for any application. If not, its `aud` must be absent,
-    or name the tenant. If this is absent: false with `keys_url`, true with `keys`. An issuer that has a
-    warning about its audience keeps its behaviour until one of the two is given.
+    or name the tenant. Default: false. An issuer that has a warning about its audience keeps its behaviour
+    until one of the two is given.
     """
-    audience: NotRequired[TokenText | None]
+    audience: NotRequired[str | None]
     """What the claim `aud` must be or contain. With `tessera:` and the tenant's slug in that claim, a token
-    names its tenant, whoever else registers the same issuer.
+    names its tenant, whoever else registers the same issuer. An empty text removes it.
     """
-    client_id_claim: NotRequired[TokenText | None]
-    """The claim that the client identifier must be equal to."""
+    client_id_claim: NotRequired[str | None]
+    """The claim that the client identifier must be equal to. An empty text removes it."""
     issuer: TokenText
     """What the claim `iss` must be."""
     keys: NotRequired[JsonWebKeySet | None]
@@ -4147,17 +4185,19 @@ class TokenIssuer(TypedDict):
     keys_url: NotRequired[str | None]
     """Where that key set is, in place of `keys`: `https://…`. Nodes read it again from time to time."""
     policy: NotRequired[Policy | None]
-    """What its devices may do; everything in their tenant if it is null or absent."""
-    policy_claim: NotRequired[TokenText | None]
-    """The claim with the statements of a policy. The device may do what both policies allow."""
+    """What its devices may do. A response has null for everything in their tenant. Once the tenant has a policy,
+    a new one needs `policy`, `policy_name` or `everything`.
+    """
+    policy_claim: NotRequired[str | None]
+    """The claim with the statements of a policy. The device may do what both policies allow. An empty text
+    removes it.
+    """
     policy_name: NotRequired[str | None]
     """The name of a shared policy, in place of `policy`."""
     username_claim: NotRequired[TokenText]
-    """The claim that is the device's user name; `sub` if it is absent."""
+    """The claim that is the device's user name. Default: `sub`."""
     variable_claims: NotRequired[list[VariableClaim]]
-    """At most 8 claims that its policy can use as `{claim.NAME}`. Their values are strings or whole numbers. If
-    the policy uses a claim that is added here or removed, connected devices have to connect again.
-    """
+    """The claims that its policy can use as `{claim.NAME}`."""
     warnings: NotRequired[list[str]]
     """What is unsafe about it, and what to do. For people."""
 
@@ -4217,21 +4257,26 @@ class TemplateFailure(TypedDict):
 
 
 class TokenIssuerPut(TypedDict):
-    """`PUT /v1/tenants/{tenant}/token-issuers/{token_issuer}`"""
+    """`PUT /v1/tenants/{tenant}/token-issuers/{token_issuer}`
+
+    A field that is absent or null keeps what it had. Its default is only for a new one.
+    """
 
     algorithms: NotRequired[list[TokenAlgorithm]]
-    """The algorithms that may be used. If there are none: RS256 and ES256."""
+    """The algorithms that may be used. An empty list says the same as none. Default: RS256 and ES256."""
     any_audience: NotRequired[bool | None]
     """In place of `audience`: whether a token may be made for any application. If not, its `aud` must be absent,
-    or name the tenant. If this is absent: false with `keys_url`, true with `keys`. An issuer that has a
-    warning about its audience keeps its behaviour until one of the two is given.
+    or name the tenant. Default: false. An issuer that has a warning about its audience keeps its behaviour
+    until one of the two is given.
     """
-    audience: NotRequired[TokenText | None]
+    audience: NotRequired[str | None]
     """What the claim `aud` must be or contain. With `tessera:` and the tenant's slug in that claim, a token
-    names its tenant, whoever else registers the same issuer.
+    names its tenant, whoever else registers the same issuer. An empty text removes it.
     """
-    client_id_claim: NotRequired[TokenText | None]
-    """The claim that the client identifier must be equal to."""
+    client_id_claim: NotRequired[str | None]
+    """The claim that the client identifier must be equal to. An empty text removes it."""
+    everything: NotRequired[bool]
+    """In place of `policy`: its devices may do everything in their tenant."""
     issuer: TokenText
     """What the claim `iss` must be."""
     keys: NotRequired[JsonWebKeySet | None]
@@ -4241,14 +4286,18 @@ class TokenIssuerPut(TypedDict):
     keys_url: NotRequired[str | None]
     """Where that key set is, in place of `keys`: `https://…`. Nodes read it again from time to time."""
     policy: NotRequired[Policy | None]
-    """What its devices may do; everything in their tenant if it is null or absent."""
-    policy_claim: NotRequired[TokenText | None]
-    """The claim with the statements of a policy. The device may do what both policies allow."""
+    """What its devices may do. A response has null for everything in their tenant. Once the tenant has a policy,
+    a new one needs `policy`, `policy_name` or `everything`.
+    """
+    policy_claim: NotRequired[str | None]
+    """The claim with the statements of a policy. The device may do what both policies allow. An empty text
+    removes it.
+    """
     policy_name: NotRequired[str | None]
     """The name of a shared policy, in place of `policy`."""
     username_claim: NotRequired[TokenText]
-    """The claim that is the device's user name; `sub` if it is absent."""
-    variable_claims: NotRequired[list[VariableClaim]]
+    """The claim that is the device's user name. Default: `sub`."""
+    variable_claims: NotRequired[list[VariableClaim] | None]
     """At most 8 claims that its policy can use as `{claim.NAME}`. Their values are strings or whole numbers. If
     the policy uses a claim that is added here or removed, connected devices have to connect again.
     """
@@ -4280,7 +4329,8 @@ class TemplatePut(TypedDict):
     token_issuers: NotRequired[dict[str, TokenIssuerPut]]
     """At most 8 token issuers, by name. Each copy gets the audience `tessera:` and the slug of its tenant, so a
     token opens only the tenant that its `aud` names. Leave out `audience` and `any_audience`. `policy_name`
-    names one of `policies`.
+    names one of `policies`. An issuer keeps the fields that it leaves out. If there are `policies`, a new one
+    needs a policy or `everything`.
     """
 
 
@@ -4582,7 +4632,9 @@ class Token(TypedDict):
     token: Secret
     """What the client sends as MQTT password: a JWT."""
     token_issuer: str
-    """The name of the token issuer that has signed it. Deleting that issuer ends all its tokens."""
+    """The name of the token issuer that has signed it. Deleting that issuer ends all its tokens, and keeps its
+    policy.
+    """
     username: str
     """Who its holder is."""
 

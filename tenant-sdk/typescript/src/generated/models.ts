@@ -188,30 +188,33 @@ export interface Ban {
   revision: number;
   /** When it was last changed. */
   updated_at: string;
-  /** IP addresses, or networks such as `192.0.2.0/24`; at most 50. */
+  /** IP addresses, or networks such as `192.0.2.0/24`. */
   addresses?: string[] | undefined;
-  /** Whole client identifiers; at most 50. */
+  /** Whole client identifiers. */
   client_ids?: string[] | undefined;
   /** When it ends, to the second; never if it is null or absent. A ban that has ended stays until it is deleted. */
   expires_at?: string | null | undefined;
   /** Why, for people; at most 256 characters. Devices are not told. */
   reason?: string | undefined;
-  /** Whole user names, without the tenant; at most 50. */
+  /** Whole user names, without the tenant. */
   usernames?: Username[] | undefined;
 }
 
-/** `PUT /v1/tenants/{tenant}/bans/{ban}`. One of the three lists must have a value. */
+/**
+ * `PUT /v1/tenants/{tenant}/bans/{ban}`. One of the three lists must have a value. A list that is absent or null
+ * keeps its values, and an empty one removes them.
+ */
 export interface BanPut {
   /** IP addresses, or networks such as `192.0.2.0/24`; at most 50. */
-  addresses?: string[] | undefined;
+  addresses?: string[] | null | undefined;
   /** Whole client identifiers; at most 50. */
-  client_ids?: string[] | undefined;
+  client_ids?: string[] | null | undefined;
   /** When it ends, to the second; never if it is null or absent. A ban that has ended stays until it is deleted. */
   expires_at?: string | null | undefined;
   /** Why, for people; at most 256 characters. Devices are not told. */
   reason?: string | undefined;
   /** Whole user names, without the tenant; at most 50. */
-  usernames?: Username[] | undefined;
+  usernames?: Username[] | null | undefined;
 }
 
 /** What has become of the messages of a batch. */
@@ -409,23 +412,35 @@ export interface CertificateAuthority {
   updated_at: string;
   /** Its own certificate, in PEM form. */
   certificate: string;
-  /** What its devices may do; everything in their tenant if it is null or absent. */
+  /**
+   * What its devices may do. A response has null for everything in their tenant. Once the tenant has a policy, a
+   * new one needs `policy`, `policy_name` or `everything`.
+   */
   policy?: Policy | null | undefined;
   /** The name of a shared policy, in place of `policy`. */
   policy_name?: string | null | undefined;
-  /** What in a device's certificate is its user name; `common_name` if it is absent. */
+  /** What in a device's certificate is its user name. Default: `common_name`. */
   username_from?: CertificateField | null | undefined;
 }
 
-/** `PUT /v1/tenants/{tenant}/certificate-authorities/{certificate_authority}` */
+/**
+ * `PUT /v1/tenants/{tenant}/certificate-authorities/{certificate_authority}`
+ *
+ * A field that is absent or null keeps what it had. Its default is only for a new one.
+ */
 export interface CertificateAuthorityPut {
   /** Its own certificate, in PEM form. */
   certificate: string;
-  /** What its devices may do; everything in their tenant if it is null or absent. */
+  /** In place of `policy`: its devices may do everything in their tenant. */
+  everything?: boolean | undefined;
+  /**
+   * What its devices may do. A response has null for everything in their tenant. Once the tenant has a policy, a
+   * new one needs `policy`, `policy_name` or `everything`.
+   */
   policy?: Policy | null | undefined;
   /** The name of a shared policy, in place of `policy`. */
   policy_name?: string | null | undefined;
-  /** What in a device's certificate is its user name; `common_name` if it is absent. */
+  /** What in a device's certificate is its user name. Default: `common_name`. */
   username_from?: CertificateField | null | undefined;
   /**
    * A certificate that the authority issued, whose common name is a verification code: it shows that the authority
@@ -714,7 +729,10 @@ export interface Credential {
   last_used_at?: string | null | undefined;
   /** What the device sends as MQTT user name: `<tenant slug>.<username>`. */
   mqtt_username: string;
-  /** Its valid passwords that were chosen or imported, the newest first: at most two. */
+  /**
+   * Its password that was chosen or imported. One that was changed in version 0.5.0 or before may have two, the
+   * newest first.
+   */
   passwords?: LivePassword[] | undefined;
   /** What its devices may do; null is everything in their tenant. */
   policy?: Policy | null | undefined;
@@ -734,6 +752,8 @@ export interface Credential {
 export interface CredentialCreate {
   /** At most two client certificates: each in PEM form, or its SHA-256 fingerprint. */
   certificates?: string[] | undefined;
+  /** In place of `policy`: its devices may do everything in their tenant. */
+  everything?: boolean | undefined;
   /** At most 32 labels, with at most 2,048 bytes of names and values together. */
   labels?: Labels | null | undefined;
   /** A password of your choice. */
@@ -743,11 +763,18 @@ export interface CredentialCreate {
    * `$salted-sha512$…`.
    */
   password_hash?: Secret | null | undefined;
-  /** What its devices may do; everything in their tenant if it is null or absent. */
+  /**
+   * What its devices may do. Once the tenant has a policy, one of `policy`, `policy_name` and `everything` is
+   * required.
+   */
   policy?: Policy | null | undefined;
   /** The name of a shared policy, in place of `policy`. */
   policy_name?: string | null | undefined;
-  /** Whether it gets a generated secret. If this is absent, it gets one unless it has a password or a certificate. */
+  /**
+   * Whether it gets a generated secret. If this is absent, it gets one unless it has a password or a certificate. A
+   * credential with none of these gives its policy and labels to whoever proves its name to a certificate
+   * authority, a token issuer or a login webhook.
+   */
   secret?: boolean | null | undefined;
   /** How long the generated secret is. */
   secret_form?: SecretForm | undefined;
@@ -765,13 +792,15 @@ export interface CredentialImport {
 export interface CredentialPatch {
   /** All client certificates that it accepts from now on. */
   certificates?: string[] | undefined;
+  /** In place of `policy`: its devices may do everything in their tenant. */
+  everything?: boolean | undefined;
   /** Labels to set, by name; one that is null is removed. Null removes all. */
   labels?: LabelsPatch | null | undefined;
-  /** A new password. The one before stays valid until the next. Null ends all passwords. */
+  /** A new password. It ends the former one and its connections. Null only ends that. */
   password?: Password | null | undefined;
   /** The hash of a new password, in place of `password`. */
   password_hash?: Secret | undefined;
-  /** Another policy, whole; null is everything in their tenant. */
+  /** Another policy, whole. Null says the same as `everything`. */
   policy?: Policy | null | undefined;
   /** The name of a shared policy, in place of `policy`. */
   policy_name?: string | undefined;
@@ -800,7 +829,10 @@ export interface CredentialWithSecret {
   last_used_at?: string | null | undefined;
   /** What the device sends as MQTT user name: `<tenant slug>.<username>`. */
   mqtt_username: string;
-  /** Its valid passwords that were chosen or imported, the newest first: at most two. */
+  /**
+   * Its password that was chosen or imported. One that was changed in version 0.5.0 or before may have two, the
+   * newest first.
+   */
   passwords?: LivePassword[] | undefined;
   /** What its devices may do; null is everything in their tenant. */
   policy?: Policy | null | undefined;
@@ -1377,9 +1409,9 @@ export interface IdentityProviderPut {
   display_name?: DisplayName | null | undefined;
   /**
    * Admits only accounts of these domains of Google Workspace, by the claim `hd`. A bound provider at Google needs
-   * one.
+   * one. If this is absent or null, they stay as they are. An empty list admits all.
    */
-  hosted_domains?: MailDomain[] | undefined;
+  hosted_domains?: MailDomain[] | null | undefined;
   /**
    * The `iss` of its ID tokens, letter for letter: an HTTPS address without a query. Its endpoints are read from
    * `/.well-known/openid-configuration` below it.
@@ -1387,9 +1419,9 @@ export interface IdentityProviderPut {
   issuer: string;
   /**
    * Binds it to an organization: everybody who signs in through it joins that one as `viewer`, and reaches no
-   * other.
+   * other. If this is absent or null, it stays as it is. An empty text unbinds it.
    */
-  organization?: OrganizationName | null | undefined;
+  organization?: string | null | undefined;
   /**
    * Counts the addresses of newcomers as verified, whatever the provider says. Set it only if its users cannot
    * choose their address. It has no effect on a bound provider, or on one for all directories of Microsoft Entra.
@@ -1408,10 +1440,17 @@ export interface ImportResult {
 /** One credential of an import. It gets no generated secret. */
 export interface ImportedCredential {
   /** As for a new credential. */
+  certificates?: string[] | undefined;
+  /** In place of `policy`: its devices may do everything in their tenant. */
+  everything?: boolean | undefined;
+  /** As for a new credential. */
   labels?: Record<string, string> | null | undefined;
   /** The hash of its password, as for a new credential. */
-  password_hash: Secret;
-  /** What its devices may do; everything in their tenant if it is null or absent. */
+  password_hash?: Secret | null | undefined;
+  /**
+   * What its devices may do. Once the tenant has a policy, one of `policy`, `policy_name` and `everything` is
+   * required.
+   */
   policy?: Policy | null | undefined;
   /** The name of a shared policy, in place of `policy`. */
   policy_name?: string | null | undefined;
@@ -2001,11 +2040,14 @@ export interface LoginWebhook {
   revision: number;
   /** When it was last changed. */
   updated_at: string;
-  /** How long an answer holds that allows a login: up to 86,400; 60 if it is absent. */
+  /** How long an answer holds that allows a login: up to 86,400. Default: 60. */
   cache_seconds?: number | null | undefined;
   /** After a rotation: until when requests are also signed with the former secret. */
   former_secret_expires_at?: string | undefined;
-  /** What its devices may do at most; everything in their tenant if it is null or absent. */
+  /**
+   * What its devices may do at most. A response has null for everything in their tenant. Once the tenant has a
+   * policy, a new one needs `policy`, `policy_name` or `everything`.
+   */
   policy?: Policy | null | undefined;
   /** The name of a shared policy, in place of `policy`. */
   policy_name?: string | null | undefined;
@@ -2018,11 +2060,20 @@ export interface LoginWebhook {
   url: string;
 }
 
-/** `PUT /v1/tenants/{tenant}/login-webhooks/{login_webhook}` */
+/**
+ * `PUT /v1/tenants/{tenant}/login-webhooks/{login_webhook}`
+ *
+ * A field that is absent or null keeps what it had. Its default is only for a new one.
+ */
 export interface LoginWebhookPut {
-  /** How long an answer holds that allows a login: up to 86,400; 60 if it is absent. */
+  /** How long an answer holds that allows a login: up to 86,400. Default: 60. */
   cache_seconds?: number | null | undefined;
-  /** What its devices may do at most; everything in their tenant if it is null or absent. */
+  /** In place of `policy`: its devices may do everything in their tenant. */
+  everything?: boolean | undefined;
+  /**
+   * What its devices may do at most. A response has null for everything in their tenant. Once the tenant has a
+   * policy, a new one needs `policy`, `policy_name` or `everything`.
+   */
   policy?: Policy | null | undefined;
   /** The name of a shared policy, in place of `policy`. */
   policy_name?: string | null | undefined;
@@ -2900,10 +2951,11 @@ export interface PolicyStatement {
   /** Which of the two. */
   effect: PolicyEffect;
   /**
-   * 1 to 16 topic filters; none if the action is `connect`. A level may be `{username}` or `{client_id}`, which
-   * stand for the device's own, `{label.NAME}` for a label of its credential, or `{claim.NAME}` for a claim of its
-   * token. Such a value has 1 to 128 bytes, no `+ # / { }` or control character, and no `$` in front. Without one,
-   * an allowed filter matches nothing, and a denied one everything from that level on.
+   * 1 to 16 topic filters. For `connect` they are optional, and are patterns of client identifiers, such as
+   * `{username}`. A level may be `{username}` or `{client_id}`, which stand for the device's own, `{label.NAME}`
+   * for a label of its credential, or `{claim.NAME}` for a claim of its token. Such a value has 1 to 128 bytes, no
+   * `+ # / { }` or control character, and no `$` in front. Without one, an allowed filter matches nothing, and a
+   * denied one everything from that level on.
    */
   topics?: TopicFilter[] | undefined;
 }
@@ -3681,17 +3733,17 @@ export interface SignUpSettings {
   sign_ups_per_day: number;
 }
 
-/** `PUT /v1/platform/sign-up`. A field that is left out gets its default. */
+/** `PUT /v1/platform/sign-up`. A field that is absent or null keeps what it had. */
 export interface SignUpSettingsPut {
   /** Whether sign-up is open. That needs `--public-url`, and mail or a provider that is bound to no organization. */
   enabled: boolean;
   /** The domains that email addresses may have, without their subdomains. If there is none, every domain is allowed. */
-  mail_domains?: MailDomain[] | undefined;
+  mail_domains?: MailDomain[] | null | undefined;
   /** The other plans that it may choose, or change to. Organizations that exist keep their own list. */
-  other_plans?: PlanName[] | undefined;
-  /** The first plan that a new organization may choose for its tenants; `free` unless given. */
+  other_plans?: PlanName[] | null | undefined;
+  /** The first plan that a new organization may choose for its tenants; `free` at first. */
   plan?: PlanName | null | undefined;
-  /** The most sign-ups in 24 hours; 100 unless given. One by mail counts when its mail is sent. */
+  /** The most sign-ups in 24 hours; 100 at first. One by mail counts when its mail is sent. */
   sign_ups_per_day?: number | null | undefined;
 }
 
@@ -3885,7 +3937,8 @@ export interface TemplatePut {
   /**
    * At most 8 token issuers, by name. Each copy gets the audience `tessera:` and the slug of its tenant, so a token
    * opens only the tenant that its `aud` names. Leave out `audience` and `any_audience`. `policy_name` names one of
-   * `policies`.
+   * `policies`. An issuer keeps the fields that it leaves out. If there are `policies`, a new one needs a policy or
+   * `everything`.
    */
   token_issuers?: Record<string, TokenIssuerPut> | undefined;
 }
@@ -4176,7 +4229,10 @@ export interface Token {
   mqtt_username: string;
   /** What the client sends as MQTT password: a JWT. */
   token: Secret;
-  /** The name of the token issuer that has signed it. Deleting that issuer ends all its tokens. */
+  /**
+   * The name of the token issuer that has signed it. Deleting that issuer ends all its tokens, and keeps its
+   * policy.
+   */
   token_issuer: string;
   /** Who its holder is. */
   username: string;
@@ -4206,21 +4262,21 @@ export interface TokenIssuer {
   revision: number;
   /** When it was last changed. */
   updated_at: string;
-  /** The algorithms that may be used. If there are none: RS256 and ES256. */
+  /** The algorithms that may be used. An empty list says the same as none. Default: RS256 and ES256. */
   algorithms?: TokenAlgorithm[] | undefined;
   /**
    * In place of `audience`: whether a token may be made for any application. If not, its `aud` must be absent, or
-   * name the tenant. If this is absent: false with `keys_url`, true with `keys`. An issuer that has a warning about
-   * its audience keeps its behaviour until one of the two is given.
+   * name the tenant. Default: false. An issuer that has a warning about its audience keeps its behaviour until one
+   * of the two is given.
    */
   any_audience?: boolean | null | undefined;
   /**
    * What the claim `aud` must be or contain. With `tessera:` and the tenant's slug in that claim, a token names its
-   * tenant, whoever else registers the same issuer.
+   * tenant, whoever else registers the same issuer. An empty text removes it.
    */
-  audience?: TokenText | null | undefined;
-  /** The claim that the client identifier must be equal to. */
-  client_id_claim?: TokenText | null | undefined;
+  audience?: string | null | undefined;
+  /** The claim that the client identifier must be equal to. An empty text removes it. */
+  client_id_claim?: string | null | undefined;
   /** What the claim `iss` must be. */
   issuer: TokenText;
   /**
@@ -4230,40 +4286,49 @@ export interface TokenIssuer {
   keys?: JsonWebKeySet | null | undefined;
   /** Where that key set is, in place of `keys`: `https://…`. Nodes read it again from time to time. */
   keys_url?: string | null | undefined;
-  /** What its devices may do; everything in their tenant if it is null or absent. */
+  /**
+   * What its devices may do. A response has null for everything in their tenant. Once the tenant has a policy, a
+   * new one needs `policy`, `policy_name` or `everything`.
+   */
   policy?: Policy | null | undefined;
-  /** The claim with the statements of a policy. The device may do what both policies allow. */
-  policy_claim?: TokenText | null | undefined;
+  /**
+   * The claim with the statements of a policy. The device may do what both policies allow. An empty text removes
+   * it.
+   */
+  policy_claim?: string | null | undefined;
   /** The name of a shared policy, in place of `policy`. */
   policy_name?: string | null | undefined;
-  /** The claim that is the device's user name; `sub` if it is absent. */
+  /** The claim that is the device's user name. Default: `sub`. */
   username_claim?: TokenText | undefined;
-  /**
-   * At most 8 claims that its policy can use as `{claim.NAME}`. Their values are strings or whole numbers. If the
-   * policy uses a claim that is added here or removed, connected devices have to connect again.
-   */
+  /** The claims that its policy can use as `{claim.NAME}`. */
   variable_claims?: VariableClaim[] | undefined;
   /** What is unsafe about it, and what to do. For people. */
   warnings?: string[] | undefined;
 }
 
-/** `PUT /v1/tenants/{tenant}/token-issuers/{token_issuer}` */
+/**
+ * `PUT /v1/tenants/{tenant}/token-issuers/{token_issuer}`
+ *
+ * A field that is absent or null keeps what it had. Its default is only for a new one.
+ */
 export interface TokenIssuerPut {
-  /** The algorithms that may be used. If there are none: RS256 and ES256. */
+  /** The algorithms that may be used. An empty list says the same as none. Default: RS256 and ES256. */
   algorithms?: TokenAlgorithm[] | undefined;
   /**
    * In place of `audience`: whether a token may be made for any application. If not, its `aud` must be absent, or
-   * name the tenant. If this is absent: false with `keys_url`, true with `keys`. An issuer that has a warning about
-   * its audience keeps its behaviour until one of the two is given.
+   * name the tenant. Default: false. An issuer that has a warning about its audience keeps its behaviour until one
+   * of the two is given.
    */
   any_audience?: boolean | null | undefined;
   /**
    * What the claim `aud` must be or contain. With `tessera:` and the tenant's slug in that claim, a token names its
-   * tenant, whoever else registers the same issuer.
+   * tenant, whoever else registers the same issuer. An empty text removes it.
    */
-  audience?: TokenText | null | undefined;
-  /** The claim that the client identifier must be equal to. */
-  client_id_claim?: TokenText | null | undefined;
+  audience?: string | null | undefined;
+  /** The claim that the client identifier must be equal to. An empty text removes it. */
+  client_id_claim?: string | null | undefined;
+  /** In place of `policy`: its devices may do everything in their tenant. */
+  everything?: boolean | undefined;
   /** What the claim `iss` must be. */
   issuer: TokenText;
   /**
@@ -4273,19 +4338,25 @@ export interface TokenIssuerPut {
   keys?: JsonWebKeySet | null | undefined;
   /** Where that key set is, in place of `keys`: `https://…`. Nodes read it again from time to time. */
   keys_url?: string | null | undefined;
-  /** What its devices may do; everything in their tenant if it is null or absent. */
+  /**
+   * What its devices may do. A response has null for everything in their tenant. Once the tenant has a policy, a
+   * new one needs `policy`, `policy_name` or `everything`.
+   */
   policy?: Policy | null | undefined;
-  /** The claim with the statements of a policy. The device may do what both policies allow. */
-  policy_claim?: TokenText | null | undefined;
+  /**
+   * The claim with the statements of a policy. The device may do what both policies allow. An empty text removes
+   * it.
+   */
+  policy_claim?: string | null | undefined;
   /** The name of a shared policy, in place of `policy`. */
   policy_name?: string | null | undefined;
-  /** The claim that is the device's user name; `sub` if it is absent. */
+  /** The claim that is the device's user name. Default: `sub`. */
   username_claim?: TokenText | undefined;
   /**
    * At most 8 claims that its policy can use as `{claim.NAME}`. Their values are strings or whole numbers. If the
    * policy uses a claim that is added here or removed, connected devices have to connect again.
    */
-  variable_claims?: VariableClaim[] | undefined;
+  variable_claims?: VariableClaim[] | null | undefined;
 }
 
 /** What a token must hold, or the name of a claim in it. */

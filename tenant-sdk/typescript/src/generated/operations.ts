@@ -3520,7 +3520,7 @@ export class Operations {
   }
 
   /**
-   * Creates one of the bans, or replaces it whole.
+   * Creates one of the bans, or replaces it.
    *
    * `PUT /v1/tenants/{tenant}/bans/{ban}`
    *
@@ -3706,7 +3706,7 @@ export class Operations {
   }
 
   /**
-   * Creates one of the certificate authorities, or replaces it whole.
+   * Creates one of the certificate authorities, or replaces it.
    *
    * `PUT /v1/tenants/{tenant}/certificate-authorities/{certificate_authority}`
    *
@@ -4506,7 +4506,7 @@ export class Operations {
   }
 
   /**
-   * Creates up to 1,000 credentials with the hashes of their passwords.
+   * Creates up to 1,000 credentials with the hashes of their passwords, their certificates, or neither.
    *
    * One that is refused does not hinder the others: `results` says what became of each. So an import that was
    * interrupted may be started again: those that exist are refused with `taken`.
@@ -4586,7 +4586,7 @@ export class Operations {
    * only if their writer may publish them at that time, and their reader may subscribe to their topic. That also
    * holds after a change of a label that the policy uses.
    *
-   * After a new password the one before stays valid until the next change, so that no device is cut off.
+   * A new password ends the former one, and its connections. For an overlap, rotate a generated secret.
    *
    * `PATCH /v1/tenants/{tenant}/credentials/{credential}`
    *
@@ -4728,7 +4728,7 @@ export class Operations {
   }
 
   /**
-   * Creates one of the custom domains, or replaces it whole.
+   * Creates one of the custom domains, or replaces it.
    *
    * `PUT /v1/tenants/{tenant}/domains/{domain}`
    *
@@ -4856,7 +4856,7 @@ export class Operations {
   }
 
   /**
-   * Creates one of the event webhooks, or replaces it whole.
+   * Creates one of the event webhooks, or replaces it.
    *
    * `PUT /v1/tenants/{tenant}/event-webhooks/{event_webhook}`
    *
@@ -5527,7 +5527,7 @@ export class Operations {
   }
 
   /**
-   * Creates one of the login webhooks, or replaces it whole.
+   * Creates one of the login webhooks, or replaces it.
    *
    * `PUT /v1/tenants/{tenant}/login-webhooks/{login_webhook}`
    *
@@ -5805,7 +5805,7 @@ export class Operations {
   }
 
   /**
-   * Creates one of the shared policies, or replaces it whole.
+   * Creates one of the shared policies, or replaces it.
    *
    * `PUT /v1/tenants/{tenant}/policies/{policy}`
    *
@@ -6369,7 +6369,7 @@ export class Operations {
   }
 
   /**
-   * Creates one of the token issuers, or replaces it whole.
+   * Creates one of the token issuers, or replaces it.
    *
    * `PUT /v1/tenants/{tenant}/token-issuers/{token_issuer}`
    *
@@ -6406,6 +6406,9 @@ export class Operations {
    * key for HS256, the audience `tessera:TENANT`, a `policy_claim` and no `client_id_claim`, and is the only one
    * with its `issuer`. If none fits, one is created under the first free name, with a copy of the policy of
    * `tessera`.
+   *
+   * Deleting that issuer revokes all its tokens. If it has a policy, an issuer with that policy and a new key takes
+   * its place.
    *
    * `POST /v1/tenants/{tenant}/tokens`
    *

@@ -35,16 +35,23 @@ impl ObjectResource for Ban {
         name: ObjectName,
         at: &WriteContext<'_>,
     ) -> Result<TenantObject, ApiError> {
-        let new = NewBan {
-            client_ids: put.client_ids,
-            usernames: put.usernames,
-            addresses: put.addresses,
-            reason: put.reason,
-            expires_at: put.expires_at,
-        };
         let former = match at.former {
             Some(TenantObject::Ban(former)) => Some(former),
             _ => None,
+        };
+        let kept = former.map(|former| NewBan {
+            client_ids: former.client_ids.clone(),
+            usernames: former.usernames.clone(),
+            addresses: former.addresses.iter().cloned().map(String::from).collect(),
+            ..NewBan::default()
+        });
+        let kept = kept.unwrap_or_default();
+        let new = NewBan {
+            client_ids: put.client_ids.unwrap_or(kept.client_ids),
+            usernames: put.usernames.unwrap_or(kept.usernames),
+            addresses: put.addresses.unwrap_or(kept.addresses),
+            reason: put.reason,
+            expires_at: put.expires_at,
         };
         let ban = new.check(name, former, unix_now())?;
         Ok(TenantObject::Ban(ban))
@@ -57,11 +64,12 @@ impl ObjectResource for Ban {
         let time =
             |seconds: u64| OffsetDateTime::from_unix_timestamp(seconds.try_into().ok()?).ok();
         let mut put = BanPut::default();
-        put.client_ids = ban.client_ids;
-        put.usernames = ban.usernames;
-        put.addresses = ban.addresses.into_iter().map(String::from).collect();
         put.reason = ban.reason;
         put.expires_at = ban.expires_at_seconds.and_then(time);
-        Some(Self::new(info, put))
+        let mut shown = Self::new(info, put);
+        shown.client_ids = ban.client_ids;
+        shown.usernames = ban.usernames;
+        shown.addresses = ban.addresses.into_iter().map(String::from).collect();
+        Some(shown)
     }
 }

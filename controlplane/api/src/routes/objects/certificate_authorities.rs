@@ -21,7 +21,6 @@ use crate::request::outcome::Outcome;
 use crate::request::write::{Write, WriteParams};
 use crate::routing::handler::routes;
 use crate::routing::resource::Resource;
-use crate::tenants::logins::PolicyChoice;
 
 pub(crate) fn resource() -> Resource {
     let operations = OpenApiRouter::new()
@@ -46,6 +45,7 @@ impl ObjectResource for CertificateAuthority {
     type Put = CertificateAuthorityPut;
     const TYPE: ObjectType = ObjectType::CertificateAuthority;
     const WORD: &'static str = "certificate authority";
+    const IS_LOGIN: bool = true;
 
     fn object(
         put: Self::Put,
@@ -54,11 +54,11 @@ impl ObjectResource for CertificateAuthority {
     ) -> Result<TenantObject, ApiError> {
         let offered = Authority::read_all(&put.certificate).map_err(invalid_authority)?;
         let former = match at.former {
-            Some(TenantObject::CertificateAuthority(former)) => {
-                Authority::read(&former.certificate).ok()
-            }
+            Some(TenantObject::CertificateAuthority(former)) => Some(former),
             _ => None,
         };
+        let kept_field = former.map_or(CertificateField::CommonName, |former| former.username_from);
+        let former = former.and_then(|former| Authority::read(&former.certificate).ok());
         let known = offered.iter().find(|one| {
             former
                 .as_ref()
@@ -70,14 +70,15 @@ impl ObjectResource for CertificateAuthority {
             (Ok(_) | Err(_), Some(known)) => known,
             (Err(violation), None) => return Err(violation.into()),
         };
-        let choice = PolicyChoice::read(put.policy, put.policy_name)?;
-        let policy = at.policies.find(choice)?;
+        let policy = at.policy(put.policy, put.policy_name, put.everything)?;
         Ok(TenantObject::CertificateAuthority(
             stored::CertificateAuthority {
                 name,
                 subject: authority.subject(),
                 certificate: authority.text_to_store(put.certificate),
-                username_from: put.username_from.unwrap_or(CertificateField::CommonName),
+                username_from: put.username_from.unwrap_or(kept_field),
+                precedence: None,
+                key_id: None,
                 policy,
             },
         ))

@@ -14,7 +14,6 @@ use crate::error::ApiError;
 use crate::input::extract::{At, NoBody};
 use crate::routing::handler::routes;
 use crate::routing::resource::Resource;
-use crate::tenants::logins::PolicyChoice;
 
 pub(crate) fn resource() -> Resource {
     let operations = OpenApiRouter::new()
@@ -39,6 +38,7 @@ impl ObjectResource for LoginWebhook {
     type Put = LoginWebhookPut;
     const TYPE: ObjectType = ObjectType::LoginWebhook;
     const WORD: &'static str = "login webhook";
+    const IS_LOGIN: bool = true;
 
     fn object(
         mut put: Self::Put,
@@ -46,9 +46,11 @@ impl ObjectResource for LoginWebhook {
         at: &WriteContext<'_>,
     ) -> Result<TenantObject, ApiError> {
         put.url = at.webhook_url(put.url)?;
+        if let Some(TenantObject::LoginWebhook(former)) = at.former {
+            put.cache_seconds.get_or_insert(former.cache_seconds);
+        }
         let cache_seconds = object::check_cache_seconds("/cache_seconds", put.cache_seconds)?;
-        let choice = PolicyChoice::read(put.policy, put.policy_name)?;
-        let policy = at.policies.find(choice)?;
+        let policy = at.policy(put.policy, put.policy_name, put.everything)?;
         Ok(TenantObject::LoginWebhook(stored::LoginWebhook {
             name,
             url: put.url,

@@ -16,7 +16,7 @@ use crate::app::App;
 use crate::error::ApiError;
 use crate::routing::handler::routes;
 use crate::routing::resource::Resource;
-use crate::tenants::logins::{PolicyChoice, check_url};
+use crate::tenants::logins::check_url;
 
 const LACKS_AUDIENCE: &str = "Tokens that this issuer makes for other applications can log in. Set `audience`, or \
     `any_audience` if that is intended.";
@@ -43,6 +43,7 @@ impl ObjectResource for TokenIssuer {
     type Put = TokenIssuerPut;
     const TYPE: ObjectType = ObjectType::TokenIssuer;
     const WORD: &'static str = "token issuer";
+    const IS_LOGIN: bool = true;
 
     fn object(
         put: Self::Put,
@@ -54,8 +55,8 @@ impl ObjectResource for TokenIssuer {
             Some(_) | None => None,
         };
         let keys = put.keys.map(|keys| with_former_secrets(keys, former));
-        let keys = keys_of(at.app, keys.as_ref(), put.keys_url)?;
-        let choice = PolicyChoice::read(put.policy, put.policy_name)?;
+        let keys = keys_of(at.app, keys.as_ref(), put.keys_url, former)?;
+        let former_claims = former.map(|former| former.variable_claims.clone());
         let issuer = stored::TokenIssuer {
             name,
             issuer: put.issuer,
@@ -66,8 +67,11 @@ impl ObjectResource for TokenIssuer {
             username_claim: put.username_claim,
             client_id_claim: put.client_id_claim,
             policy_claim: put.policy_claim,
-            variable_claims: put.variable_claims,
-            policy: at.policies.find(choice)?,
+            variable_claims: put.variable_claims.or(former_claims).unwrap_or_default(),
+            audience_claim: None,
+            tenant_claim: None,
+            precedence: None,
+            policy: at.policy(put.policy, put.policy_name, put.everything)?,
         };
         let issuer = object::check_token_issuer(issuer, former)?;
         if let TokenKeys::Inline(keys) = &issuer.keys {
@@ -95,9 +99,9 @@ impl ObjectResource for TokenIssuer {
         put.username_claim = object.username_claim;
         put.client_id_claim = object.client_id_claim;
         put.policy_claim = object.policy_claim;
-        put.variable_claims = object.variable_claims;
         (put.policy, put.policy_name) = how.policy(&object.policy);
         let mut shown = Self::new(info, put);
+        shown.variable_claims = object.variable_claims;
         shown.warnings.extend(warning.into_iter().chain(unlisted));
         Some(shown)
     }
@@ -121,18 +125,23 @@ fn unlisted_claim(issuer: &stored::TokenIssuer, policy: &Policy) -> Option<Strin
     ))
 }
 
-/// Where the keys of an issuer are: in the request, or at an address.
-fn keys_of(app: &App, keys: Option<&Value>, url: Option<String>) -> Result<TokenKeys, Violation> {
+/// Where the keys of an issuer are: in the request, at an address, or where they were.
+fn keys_of(
+    app: &App,
+    keys: Option<&Value>,
+    url: Option<String>,
+    former: Option<&stored::TokenIssuer>,
+) -> Result<TokenKeys, Violation> {
     match (keys, url) {
         (Some(keys), None) => Ok(TokenKeys::Inline(keys.to_string())),
         (None, Some(url)) => {
             check_url(app, "/keys_url", &url)?;
             Ok(TokenKeys::Url(url))
         }
-        (None, None) => {
+        (None, None) => former.map(|former| former.keys.clone()).ok_or_else(|| {
             let detail = "is required unless `keys_url` is set";
-            Err(Violation::new("/keys", "missing", detail))
-        }
+            Violation::new("/keys", "missing", detail)
+        }),
         (Some(_), Some(_)) => {
             let detail = "cannot be combined with `keys`";
             Err(Violation::new("/keys_url", "one_of_two", detail))

@@ -21,7 +21,7 @@ use crate::integrations::wanted::Wanted;
 use crate::quote::shortened;
 use crate::random::random_bytes;
 use crate::routes::objects::{ObjectResource, WriteContext, check_size};
-use crate::tenants::logins::SharedPolicies;
+use crate::tenants::logins::{SharedPolicies, is_or_has_policy};
 
 /// Contents while their entries are added.
 struct Reader<'a> {
@@ -88,6 +88,7 @@ impl Reader<'_> {
             app: self.app,
             tenant: TemplateRow::stand_in(self.id),
             policies: &SharedPolicies::of_template(&self.contents),
+            has_policy: self.contents.objects.values().any(is_or_has_policy),
             former: former.map(|(_, object)| object),
         };
         let object = T::object(put, name, &context)?;

@@ -3871,7 +3871,7 @@ class Operations:
         if_none_match: str | None = None,
         **body: Unpack[models.BanPut],
     ) -> Versioned[models.Ban]:
-        """Creates one of the bans, or replaces it whole.
+        """Creates one of the bans, or replaces it.
 
         `PUT /v1/tenants/{tenant}/bans/{ban}`
 
@@ -4083,7 +4083,7 @@ class Operations:
         if_none_match: str | None = None,
         **body: Unpack[models.CertificateAuthorityPut],
     ) -> Versioned[models.CertificateAuthority]:
-        """Creates one of the certificate authorities, or replaces it whole.
+        """Creates one of the certificate authorities, or replaces it.
 
         `PUT /v1/tenants/{tenant}/certificate-authorities/{certificate_authority}`
 
@@ -4923,7 +4923,7 @@ class Operations:
         idempotency_key: str | None = None,
         **body: Unpack[models.CredentialImport],
     ) -> Response[models.ImportedCredentials]:
-        """Creates up to 1,000 credentials with the hashes of their passwords.
+        """Creates up to 1,000 credentials with the hashes of their passwords, their certificates, or neither.
 
         One that is refused does not hinder the others: `results` says what became of each. So an import that was
         interrupted may be started again: those that exist are refused with `taken`.
@@ -5010,7 +5010,7 @@ class Operations:
         delivered only if their writer may publish them at that time, and their reader may subscribe to their
         topic. That also holds after a change of a label that the policy uses.
 
-        After a new password the one before stays valid until the next change, so that no device is cut off.
+        A new password ends the former one, and its connections. For an overlap, rotate a generated secret.
 
         `PATCH /v1/tenants/{tenant}/credentials/{credential}`
 
@@ -5176,7 +5176,7 @@ class Operations:
         if_none_match: str | None = None,
         **body: Unpack[models.CustomDomainPut],
     ) -> Versioned[models.CustomDomain]:
-        """Creates one of the custom domains, or replaces it whole.
+        """Creates one of the custom domains, or replaces it.
 
         `PUT /v1/tenants/{tenant}/domains/{domain}`
 
@@ -5300,7 +5300,7 @@ class Operations:
         if_none_match: str | None = None,
         **body: Unpack[models.EventWebhookPut],
     ) -> Versioned[models.EventWebhook]:
-        """Creates one of the event webhooks, or replaces it whole.
+        """Creates one of the event webhooks, or replaces it.
 
         `PUT /v1/tenants/{tenant}/event-webhooks/{event_webhook}`
 
@@ -6034,7 +6034,7 @@ class Operations:
         if_none_match: str | None = None,
         **body: Unpack[models.LoginWebhookPut],
     ) -> Versioned[models.LoginWebhook]:
-        """Creates one of the login webhooks, or replaces it whole.
+        """Creates one of the login webhooks, or replaces it.
 
         `PUT /v1/tenants/{tenant}/login-webhooks/{login_webhook}`
 
@@ -6347,7 +6347,7 @@ class Operations:
         if_none_match: str | None = None,
         **body: Unpack[models.PolicyPut],
     ) -> Versioned[models.SharedPolicy]:
-        """Creates one of the shared policies, or replaces it whole.
+        """Creates one of the shared policies, or replaces it.
 
         `PUT /v1/tenants/{tenant}/policies/{policy}`
 
@@ -6981,7 +6981,7 @@ class Operations:
         if_none_match: str | None = None,
         **body: Unpack[models.TokenIssuerPut],
     ) -> Versioned[models.TokenIssuer]:
-        """Creates one of the token issuers, or replaces it whole.
+        """Creates one of the token issuers, or replaces it.
 
         `PUT /v1/tenants/{tenant}/token-issuers/{token_issuer}`
 
@@ -7022,6 +7022,9 @@ class Operations:
         shared key for HS256, the audience `tessera:TENANT`, a `policy_claim` and no `client_id_claim`, and is the
         only one with its `issuer`. If none fits, one is created under the first free name, with a copy of the
         policy of `tessera`.
+
+        Deleting that issuer revokes all its tokens. If it has a policy, an issuer with that policy and a new key
+        takes its place.
 
         `POST /v1/tenants/{tenant}/tokens`
 

@@ -49,7 +49,7 @@ impl Api<'_> {
         Call::new(self.client, Method::GET, path, Response::versioned)
     }
 
-    /// Creates one of the bans, or replaces it whole.
+    /// Creates one of the bans, or replaces it.
     ///
     /// `PUT /v1/tenants/{tenant}/bans/{ban}`
     ///

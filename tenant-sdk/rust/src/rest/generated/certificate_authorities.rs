@@ -90,7 +90,7 @@ impl Api<'_> {
         Call::new(self.client, Method::GET, path, Response::versioned)
     }
 
-    /// Creates one of the certificate authorities, or replaces it whole.
+    /// Creates one of the certificate authorities, or replaces it.
     ///
     /// `PUT /v1/tenants/{tenant}/certificate-authorities/{certificate_authority}`
     ///

@@ -158,7 +158,7 @@ impl Api<'_> {
         Call::new(self.client, Method::POST, path, Response::versioned).body(body)
     }
 
-    /// Creates up to 1,000 credentials with the hashes of their passwords.
+    /// Creates up to 1,000 credentials with the hashes of their passwords, their certificates, or neither.
     ///
     /// One that is refused does not hinder the others: `results` says what became of each. So an import that was
     /// interrupted may be started again: those that exist are refused with `taken`.
@@ -216,7 +216,7 @@ impl Api<'_> {
     /// may publish them at that time, and their reader may subscribe to their topic. That also holds after a change of a
     /// label that the policy uses.
     ///
-    /// After a new password the one before stays valid until the next change, so that no device is cut off.
+    /// A new password ends the former one, and its connections. For an overlap, rotate a generated secret.
     ///
     /// `PATCH /v1/tenants/{tenant}/credentials/{credential}`
     ///

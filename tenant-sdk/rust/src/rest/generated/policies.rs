@@ -69,7 +69,7 @@ impl Api<'_> {
         Call::new(self.client, Method::GET, path, Response::versioned)
     }
 
-    /// Creates one of the shared policies, or replaces it whole.
+    /// Creates one of the shared policies, or replaces it.
     ///
     /// `PUT /v1/tenants/{tenant}/policies/{policy}`
     ///

@@ -162,7 +162,7 @@ impl Api<'_> {
         Call::new(self.client, Method::GET, path, Response::versioned)
     }
 
-    /// Creates one of the custom domains, or replaces it whole.
+    /// Creates one of the custom domains, or replaces it.
     ///
     /// `PUT /v1/tenants/{tenant}/domains/{domain}`
     ///

@@ -53,7 +53,7 @@ impl Api<'_> {
         Call::new(self.client, Method::GET, path, Response::versioned)
     }
 
-    /// Creates one of the token issuers, or replaces it whole.
+    /// Creates one of the token issuers, or replaces it.
     ///
     /// `PUT /v1/tenants/{tenant}/token-issuers/{token_issuer}`
     ///
@@ -78,6 +78,9 @@ impl Api<'_> {
     /// An issuer signs these tokens if it is named `tessera`, or that with a number such as `tessera-2`, has a shared key
     /// for HS256, the audience `tessera:TENANT`, a `policy_claim` and no `client_id_claim`, and is the only one with its
     /// `issuer`. If none fits, one is created under the first free name, with a copy of the policy of `tessera`.
+    ///
+    /// Deleting that issuer revokes all its tokens. If it has a policy, an issuer with that policy and a new key takes its
+    /// place.
     ///
     /// `POST /v1/tenants/{tenant}/tokens`
     ///

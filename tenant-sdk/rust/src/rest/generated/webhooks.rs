@@ -56,7 +56,7 @@ impl Api<'_> {
         Call::new(self.client, Method::GET, path, Response::versioned)
     }
 
-    /// Creates one of the event webhooks, or replaces it whole.
+    /// Creates one of the event webhooks, or replaces it.
     ///
     /// `PUT /v1/tenants/{tenant}/event-webhooks/{event_webhook}`
     ///
@@ -142,7 +142,7 @@ impl Api<'_> {
         Call::new(self.client, Method::GET, path, Response::versioned)
     }
 
-    /// Creates one of the login webhooks, or replaces it whole.
+    /// Creates one of the login webhooks, or replaces it.
     ///
     /// `PUT /v1/tenants/{tenant}/login-webhooks/{login_webhook}`
     ///
