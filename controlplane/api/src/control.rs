@@ -105,7 +105,7 @@ impl Control {
             .map(|mail| SmtpServer::new(mail, options.public_url.as_ref()))
             .transpose()?;
         let ports = Ports::open(&options).await?;
-        let store = open_when_it_answers(&options).await?;
+        let store = open_when_it_answers(&options, &server_key).await?;
         if let Some(path) = &options.bootstrap_platform_key_file {
             bootstrap_platform_key(&store, &server_key, path).await?;
         }
@@ -183,12 +183,15 @@ fn wired(router: Router<Arc<App>>, app: &Arc<App>) -> Router {
 }
 
 /// The database is often started together with its control plane, and another control plane may hold its locks.
-async fn open_when_it_answers(options: &ControlOptions) -> anyhow::Result<Store> {
+async fn open_when_it_answers(
+    options: &ControlOptions,
+    server_key: &ServerKey,
+) -> anyhow::Result<Store> {
     let mut deadline = Instant::now() + START_LIMIT;
     let outage = Outage::after(START_TOLERATED);
     let tables_in_use = Outage::default();
     loop {
-        match open(options).await {
+        match open(options, server_key).await {
             Ok(store) => return Ok(store),
             Err(
                 error @ (MigrateError::Store(StoreError::Unavailable(_) | StoreError::Conflict(_))
@@ -211,12 +214,13 @@ async fn open_when_it_answers(options: &ControlOptions) -> anyhow::Result<Store>
     }
 }
 
-async fn open(options: &ControlOptions) -> Result<Store, MigrateError> {
+async fn open(options: &ControlOptions, server_key: &ServerKey) -> Result<Store, MigrateError> {
     migrate(&options.database_url).await?;
     let store = Store::open(StoreOptions {
         url: options.database_url.clone(),
         connections_max: CONNECTIONS_MAX,
         timeout: statement_limit(options.database_limit),
+        server_key: server_key.clone(),
     })
     .await?;
     store.seed_plans().await?;

@@ -46,12 +46,13 @@ enum Job {
     FinishConversions,
     RollOutTemplates,
     ResealTemplates,
+    ResealSecrets,
     PushLabels,
     PushDefaults,
 }
 
 impl Job {
-    const ALL: [Self; 14] = [
+    const ALL: [Self; 15] = [
         Self::EndOverrides,
         Self::PurgeDeletedTenants,
         Self::Prune,
@@ -64,6 +65,7 @@ impl Job {
         Self::FinishConversions,
         Self::RollOutTemplates,
         Self::ResealTemplates,
+        Self::ResealSecrets,
         Self::PushLabels,
         Self::PushDefaults,
     ];
@@ -83,6 +85,7 @@ impl Job {
             Self::FinishConversions => "finish_conversions",
             Self::RollOutTemplates => "roll_out_templates",
             Self::ResealTemplates => "reseal_templates",
+            Self::ResealSecrets => "reseal_secrets",
             Self::PushLabels => "push_labels",
             Self::PushDefaults => "push_defaults",
         }
@@ -104,6 +107,7 @@ impl Job {
             | Self::ResealSecondFactors
             | Self::ResealIntegrations
             | Self::ResealTemplates
+            | Self::ResealSecrets
             | Self::CloseInvoices => Duration::from_secs(60),
         }
     }
@@ -132,6 +136,7 @@ impl Job {
             Self::FinishConversions => converting::finish_repeated(tx).await,
             Self::RollOutTemplates => rollout::step(tx, app).await,
             Self::ResealTemplates => templates::recovery::reseal(tx, app).await,
+            Self::ResealSecrets => tx.reseal_secrets().await,
             Self::PushLabels => tx.push_some_labels().await,
             Self::PushDefaults => tx.push_some_defaults().await,
         }

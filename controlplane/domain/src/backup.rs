@@ -57,6 +57,9 @@ pub struct SavedTenant {
     pub deletion_protection: bool,
     /// Its shared policies, token issuers, certificate authorities and webhooks.
     pub objects: BTreeMap<ObjectId, TenantObject>,
+    /// Those of them that have secrets, in their [sealed form](crate::sealed_secrets). Until 0.6.0, they were among `objects`.
+    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+    pub sealed_objects: BTreeMap<ObjectId, serde_json::Value>,
     /// Its API keys.
     pub api_keys: Vec<SavedApiKey>,
     /// Its template.
@@ -212,7 +215,7 @@ pub enum BadConfig {
 impl SavedTenant {
     /// Checks the bounds that its types do not.
     pub fn check(&self) -> Result<(), BadConfig> {
-        if self.objects.len() > TenantObject::COUNT_MAX {
+        if self.objects.len() + self.sealed_objects.len() > TenantObject::COUNT_MAX {
             return Err(BadConfig::TooLarge("the list of objects".to_owned()));
         }
         for (id, object) in &self.objects {
@@ -258,6 +261,7 @@ impl SavedTenant {
             settings: self.settings,
             deletion_protection: false,
             objects: self.objects,
+            sealed_objects: BTreeMap::new(),
             api_keys: Vec::new(),
             template: None,
         }

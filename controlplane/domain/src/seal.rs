@@ -23,6 +23,10 @@ pub enum Purpose {
     SecondFactor,
     /// The secrets of an integration in the database.
     IntegrationSecrets,
+    /// The secrets of a token issuer or a webhook, in the database or in a backup.
+    ObjectSecrets,
+    /// The client secret of an identity provider in the database.
+    ClientSecret,
 }
 
 impl Purpose {
@@ -63,6 +67,8 @@ impl Purpose {
             Self::OidcChallenge => "OIDC challenge",
             Self::SecondFactor => "second factor",
             Self::IntegrationSecrets => "integration secrets",
+            Self::ObjectSecrets => "object secrets",
+            Self::ClientSecret => "client secret",
         };
         [format!("{label} {purpose}\0").as_bytes(), bytes].concat()
     }

@@ -36,7 +36,7 @@ pub struct Contents {
     pub settings: BTreeMap<String, String>,
     /// Upper bounds on each tenant's quotas.
     pub caps: Caps,
-    /// Policies, token issuers and event webhooks. Their secrets are not sealed, because those of their copies cannot be.
+    /// Policies, token issuers and event webhooks. The store seals their secrets.
     pub objects: BTreeMap<ObjectId, TenantObject>,
     /// Integrations.
     pub integrations: BTreeMap<ObjectId, IntegrationEntry>,
@@ -229,16 +229,21 @@ impl ObjectWrite {
 
 /// The definition of a copy for those who may not know where it delivers. Only the type of its target is left.
 pub fn without_target(mut definition: Definition) -> Definition {
+    blank_target(&mut definition.target);
+    definition.header_names.clear();
+    definition
+}
+
+/// Leaves only its type in the JSON of a target.
+pub fn blank_target(target: &mut serde_json::Value) {
     let blanks = serde_json::json!({
         "http": {"url": WITHHELD},
         "postgresql": {"host": WITHHELD, "database": WITHHELD, "username": WITHHELD},
         "kafka": {"brokers": [WITHHELD], "topic": WITHHELD},
     });
-    for (kind, settings) in definition.target.as_object_mut().into_iter().flatten() {
+    for (kind, settings) in target.as_object_mut().into_iter().flatten() {
         *settings = blanks[kind].clone();
     }
-    definition.header_names.clear();
-    definition
 }
 
 const fn is_policy(object: &TenantObject) -> bool {

@@ -2,6 +2,8 @@
 //!
 //! Whoever replaces it has locked the tenant.
 
+use std::collections::BTreeMap;
+
 use tessera_domain::PLANS;
 use tessera_domain::backup::{
     CREDENTIALS_PER_PAGE, CredentialPage, CredentialsAfter, DeletedCredential, Moment, SavedApiKey,
@@ -97,12 +99,14 @@ impl Tx {
                 .into_iter()
                 .map(|row| (row.id, saved_object(row.object)))
                 .collect(),
+            sealed_objects: BTreeMap::new(),
             api_keys: api_keys.into_iter().map(saved_api_key).collect(),
             template: None,
         };
         if let Some(template) = tenant.template {
             saved.withhold_copies((template.id, template.name), &copies);
         }
+        self.seal_saved_objects(&mut saved)?;
         Ok(Some(saved))
     }
 

@@ -3,12 +3,13 @@
 //! A row holds a batch: one change, or as many changes of one statement as fit into a frame. Its revision is that of the last one.
 
 use tessera_tenancy::{
-    Change, ChangeBatch, ChangeBody, EncodedBody, FrameUse, HistoryPoint, Revision, TenantId,
-    TimelineId, divide_into_frames,
+    Change, ChangeBatch, ChangeBody, EncodedBody, FrameUse, HistoryPoint, Revision, ServerKey,
+    TenantId, TimelineId, divide_into_frames,
 };
 
 use crate::convert::{change_id, id_bytes, revision, signed, timeline};
 use crate::error::StoreError;
+use crate::sealing::read_change;
 use crate::store::{STEP_ROWS_MAX, Store, Tx, View};
 
 /// Changes that are kept however old they are. Those of the last day are all kept. A node that is further behind gets a snapshot.
@@ -61,13 +62,15 @@ impl Tx {
         tenant: TenantId,
         bodies: &[ChangeBody],
     ) -> Result<Revision, StoreError> {
-        let batches = NewBatches::of(bodies);
+        let bodies = self.for_nodes(tenant, bodies).await?;
+        let (stored, sealed_under) = self.stored_changes(&bodies)?;
+        let batches = NewBatches::of(stored);
         let count = i64::try_from(bodies.len()).unwrap_or(i64::MAX);
         let row = sqlx::query!(
             r#"with head as (update config_head set revision = revision + $2 returning revision),
                 written as (
-                    insert into config_changes (revision, tenant_id, earlier_bodies, body)
-                    select head.revision - $2 + unnest($3::bigint[]), $1, unnest($4::text[]), unnest($5::text[])::jsonb
+                    insert into config_changes (revision, tenant_id, earlier_bodies, body, sealed_under)
+                    select head.revision - $2 + unnest($3::bigint[]), $1, unnest($4::text[]), unnest($5::text[])::jsonb, $6
                     from head
                     returning revision, change_id)
             select revision, change_id from written order by revision desc limit 1"#,
@@ -75,7 +78,8 @@ impl Tx {
             count,
             &batches.ends,
             &batches.earlier_bodies,
-            &batches.last_bodies
+            &batches.last_bodies,
+            sealed_under
         )
         .fetch_one(&mut *self.sql)
         .await?;
@@ -224,7 +228,7 @@ impl Store {
         {
             return Ok(None);
         }
-        rows.map(BatchRow::batch)
+        rows.map(|row| row.batch(&self.server_key))
             .collect::<Result<_, _>>()
             .map(Some)
     }
@@ -232,8 +236,7 @@ impl Store {
 
 impl NewBatches {
     /// As few batches as these changes need.
-    fn of(bodies: &[ChangeBody]) -> Self {
-        let bodies = Vec::from_iter(bodies.iter().map(ChangeBody::encode));
+    fn of(bodies: Vec<EncodedBody>) -> Self {
         let (mut batches, mut end) = (Self::default(), 0);
         for batch in divide_into_frames(bodies, |body| FrameUse::of([body])) {
             end += i64::try_from(batch.len()).unwrap_or_default();
@@ -254,13 +257,13 @@ impl BatchRow {
         })
     }
 
-    fn batch(&self) -> Result<ChangeBatch, StoreError> {
+    fn batch(&self, server: &ServerKey) -> Result<ChangeBatch, StoreError> {
         let tenant = TenantId::from_bytes(id_bytes(&self.tenant_id)?);
         let change = |(number, json)| {
             Ok(Change {
                 revision: revision(number)?,
                 tenant,
-                body: EncodedBody::from_json(json).ok_or(StoreError::Corrupt("pushed change"))?,
+                body: read_change(server, json)?,
             })
         };
         let earlier = Vec::from_iter(self.earlier_bodies.lines());

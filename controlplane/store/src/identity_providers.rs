@@ -1,10 +1,13 @@
 //! Identity providers, and who users are at their issuers.
 
+use tessera_domain::seal::Purpose;
+use tessera_domain::sealed_secrets::seal_text;
 use tessera_tenancy::{ObjectName, OrganizationId, UserId};
 use time::OffsetDateTime;
 
 use crate::convert::{id_bytes, parsed, unsigned};
 use crate::error::StoreError;
+use crate::sealing::read_client_secret;
 use crate::store::Tx;
 
 /// What the operator says of an identity provider. Its `Debug` shows no secret.
@@ -91,14 +94,14 @@ impl Tx {
             new.display_name,
             new.issuer,
             new.client_id,
-            new.client_secret,
+            seal_text(Purpose::ClientSecret, &self.server_key, &new.client_secret)?,
             new.organization.as_ref().map(|id| id.as_bytes().as_slice()),
             &new.hosted_domains,
             new.trusts_email
         )
         .fetch_one(&mut *self.sql)
         .await?;
-        row.try_into()
+        self.provider_row(row)
     }
 
     /// The provider of this name.
@@ -115,7 +118,7 @@ impl Tx {
         )
         .fetch_optional(&mut *self.sql)
         .await?;
-        row.map(ProviderRow::try_from).transpose()
+        row.map(|row| self.provider_row(row)).transpose()
     }
 
     /// Reads a provider, and holds it until the transaction ends.
@@ -153,7 +156,7 @@ impl Tx {
         )
         .fetch_all(&mut *self.sql)
         .await?;
-        rows.into_iter().map(ProviderRow::try_from).collect()
+        rows.into_iter().map(|row| self.provider_row(row)).collect()
     }
 
     /// The first `limit` providers that are bound to no organization, by name.
@@ -170,7 +173,7 @@ impl Tx {
         )
         .fetch_all(&mut *self.sql)
         .await?;
-        rows.into_iter().map(ProviderRow::try_from).collect()
+        rows.into_iter().map(|row| self.provider_row(row)).collect()
     }
 
     /// Deletes a provider. The identities at its issuer stay.
@@ -306,20 +309,16 @@ impl Tx {
         );
         self.run(statement).await.map(drop)
     }
-}
 
-impl TryFrom<Row> for ProviderRow {
-    type Error = StoreError;
-
-    fn try_from(row: Row) -> Result<Self, StoreError> {
+    fn provider_row(&self, row: Row) -> Result<ProviderRow, StoreError> {
         let organization = row.organization_id.as_deref().map(id_bytes).transpose()?;
-        Ok(Self {
+        Ok(ProviderRow {
             settings: ProviderSettings {
                 name: parsed(&row.name, "name of an identity provider")?,
                 display_name: row.display_name,
                 issuer: row.issuer,
                 client_id: row.client_id,
-                client_secret: row.client_secret,
+                client_secret: read_client_secret(&self.server_key, &row.name, &row.client_secret),
                 organization: organization.map(OrganizationId::from_bytes),
                 hosted_domains: row.hosted_domains,
                 trusts_email: row.trusts_email,

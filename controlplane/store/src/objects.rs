@@ -4,8 +4,9 @@ use tessera_domain::object_counts::ObjectCounts;
 use tessera_tenancy::{ChangeBody, ObjectId, ObjectType, Revision, TenantId, TenantObject};
 use time::OffsetDateTime;
 
-use crate::convert::{from_json, id_bytes, revision, signed, to_json, unsigned};
+use crate::convert::{id_bytes, revision, signed, unsigned};
 use crate::error::StoreError;
+use crate::sealing::read_object;
 use crate::store::Tx;
 
 /// An object of a tenant.
@@ -86,7 +87,7 @@ impl Tx {
         )
         .fetch_optional(&mut *self.sql)
         .await?;
-        row.map(ObjectRow::try_from).transpose()
+        row.map(|row| self.object_row(row)).transpose()
     }
 
     /// At most `limit` objects of one type whose name comes after `after`, by name.
@@ -109,7 +110,7 @@ impl Tx {
         )
         .fetch_all(&mut *self.sql)
         .await?;
-        rows.into_iter().map(ObjectRow::try_from).collect()
+        rows.into_iter().map(|row| self.object_row(row)).collect()
     }
 
     /// All objects of a tenant.
@@ -123,7 +124,7 @@ impl Tx {
         )
         .fetch_all(&mut *self.sql)
         .await?;
-        rows.into_iter().map(ObjectRow::try_from).collect()
+        rows.into_iter().map(|row| self.object_row(row)).collect()
     }
 
     /// How many objects of each type a tenant has.
@@ -152,7 +153,7 @@ impl Tx {
             signed(now)?
         );
         let row = row.fetch_optional(&mut *self.sql).await?;
-        row.map(ObjectRow::try_from).transpose()
+        row.map(|row| self.object_row(row)).transpose()
     }
 
     /// Creates an object, and records the change for the nodes. The transaction has locked the tenant, and found no
@@ -164,17 +165,19 @@ impl Tx {
         object: &TenantObject,
     ) -> Result<ObjectRow, CreateObjectError> {
         let count_max = i64::try_from(TenantObject::COUNT_MAX).unwrap_or(i64::MAX);
+        let (body, sealed_under) = self.stored_object(object)?;
         let statement = sqlx::query!(
-            r#"insert into tenant_objects (tenant_id, object_id, type, name, body)
-            select $1, $2, $3, $4, $5
+            r#"insert into tenant_objects (tenant_id, object_id, type, name, body, sealed_under)
+            select $1, $2, $3, $4, $5, $7
             where (select count(*) from tenant_objects where tenant_id = $1) < $6
             on conflict ((body ->> 'host')) where type = 'custom_domain' do nothing"#,
             tenant.as_bytes(),
             id.as_bytes(),
             object.object_type().as_str(),
             object.name().as_str(),
-            to_json(object)?,
-            count_max
+            body,
+            count_max,
+            sealed_under
         );
         let inserted = self.run(statement).await?;
         if inserted == 0 {
@@ -195,14 +198,17 @@ impl Tx {
         id: ObjectId,
         object: &TenantObject,
     ) -> Result<ObjectRow, StoreError> {
+        self.keep_or_renew_precedence(tenant, id, object).await?;
+        let (body, sealed_under) = self.stored_object(object)?;
         self.run(sqlx::query!(
             r#"update tenant_objects
-            set body = $3, name = $4, revision = nextval('resource_revisions'), updated_at = now()
+            set body = $3, name = $4, sealed_under = $5, revision = nextval('resource_revisions'), updated_at = now()
             where tenant_id = $1 and object_id = $2"#,
             tenant.as_bytes(),
             id.as_bytes(),
-            to_json(object)?,
-            object.name().as_str()
+            body,
+            object.name().as_str(),
+            sealed_under
         ))
         .await?;
         self.announce_object(tenant, id, object).await
@@ -269,17 +275,13 @@ impl Tx {
         )
         .fetch_one(&mut *self.sql)
         .await?;
-        row.try_into()
+        self.object_row(row)
     }
-}
 
-impl TryFrom<Row> for ObjectRow {
-    type Error = StoreError;
-
-    fn try_from(row: Row) -> Result<Self, StoreError> {
-        Ok(Self {
+    fn object_row(&self, row: Row) -> Result<ObjectRow, StoreError> {
+        Ok(ObjectRow {
             id: ObjectId::from_bytes(id_bytes(&row.object_id)?),
-            object: from_json(row.body, "object of a tenant")?,
+            object: read_object(&self.server_key, row.body)?,
             is_copy: row.is_copy,
             revision: unsigned(row.revision)?,
             config_revision: revision(row.config_revision)?,

@@ -12,6 +12,7 @@ use crate::convert::{from_json, id_bytes, parsed};
 use crate::credentials::CredentialKeys;
 use crate::error::StoreError;
 use crate::quotas::{effective_limits, overrides_of};
+use crate::sealing::read_object;
 use crate::store::{Store, Tx, View};
 use crate::tenants::{effective_status, status_of};
 
@@ -92,6 +93,8 @@ impl SnapshotReader {
             };
             page.retain(|change| !self.deleted.contains(change.tenant.as_bytes().as_slice()));
             if !page.is_empty() {
+                let each = page.iter_mut().map(|one| (one.tenant, &mut one.body));
+                self.tx.add_precedences(each.collect()).await?;
                 return Ok(page);
             }
         }
@@ -183,7 +186,7 @@ impl SnapshotReader {
             .map(|row| {
                 let body = ChangeBody::Object {
                     id: ObjectId::from_bytes(id_bytes(&row.object_id)?),
-                    object: from_json(row.body, "object of a tenant")?,
+                    object: read_object(&self.tx.server_key, row.body)?,
                 };
                 self.change(&row.tenant_id, body)
             })

@@ -9,7 +9,7 @@ use sqlx::query::Query;
 use sqlx::{
     AssertSqlSafe, Connection as _, Executor as _, PgConnection, PgPool, Postgres, Row as _,
 };
-use tessera_tenancy::{HistoryPoint, KeyId, OrganizationId, TenantId, encode_hex};
+use tessera_tenancy::{HistoryPoint, KeyId, OrganizationId, ServerKey, TenantId, encode_hex};
 
 use crate::connect::connect;
 use crate::error::StoreError;
@@ -38,6 +38,8 @@ pub struct StoreOptions {
     pub connections_max: u32,
     /// How long a caller waits for a connection, and how long a statement may run. The other time-outs follow from it.
     pub timeout: Duration,
+    /// Seals the secrets of token issuers, webhooks and identity providers.
+    pub server_key: ServerKey,
 }
 
 /// The time-outs of one transaction.
@@ -70,6 +72,7 @@ pub struct Store {
     /// Whether any connection so far has led to a pooler. One may be put in place while this process runs.
     has_pooler: Arc<AtomicBool>,
     timeouts: Timeouts,
+    pub(crate) server_key: Arc<ServerKey>,
 }
 
 /// What a transaction may see.
@@ -93,6 +96,7 @@ pub struct Tx {
     pub(crate) recorded: Option<HistoryPoint>,
     /// See [`Tx::has_audit_entry`].
     pub(crate) has_audit_entry: bool,
+    pub(crate) server_key: Arc<ServerKey>,
 }
 
 /// A point to which a transaction can go back.
@@ -137,6 +141,7 @@ impl Store {
             _relay: route.relay.map(Arc::new),
             has_pooler,
             timeouts: Timeouts::new(options.timeout),
+            server_key: Arc::new(options.server_key),
         };
         store.check_role().await?;
         Ok(store)
@@ -197,6 +202,7 @@ impl Store {
             sql: Box::new(sql),
             recorded: None,
             has_audit_entry: false,
+            server_key: Arc::clone(&self.server_key),
         })
     }
 

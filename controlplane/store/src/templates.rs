@@ -6,9 +6,10 @@ use tessera_tenancy::{
 };
 use time::OffsetDateTime;
 
-use crate::convert::{id_bytes, parsed, to_json_text, unsigned};
+use crate::convert::{id_bytes, parsed, unsigned};
 use crate::error::StoreError;
 use crate::integrations::{IntegrationRow, ManagedBy};
+use crate::sealing::read_contents;
 use crate::store::Tx;
 
 /// A template.
@@ -83,7 +84,7 @@ impl Tx {
             name.as_str()
         );
         let row = row.fetch_optional(&mut *self.sql).await?;
-        row.map(TemplateRow::try_from).transpose()
+        row.map(|row| self.template_row(row)).transpose()
     }
 
     /// The same, held to be changed.
@@ -125,7 +126,7 @@ impl Tx {
             id
         );
         let row = row.fetch_optional(&mut *self.sql).await?;
-        row.map(TemplateRow::try_from).transpose()
+        row.map(|row| self.template_row(row)).transpose()
     }
 
     /// At most `limit` templates of an organization whose name comes after `after`, by name.
@@ -144,7 +145,7 @@ impl Tx {
             i64::from(limit)
         );
         let rows = rows.fetch_all(&mut *self.sql).await?;
-        rows.into_iter().map(TemplateRow::try_from).collect()
+        rows.into_iter().map(|row| self.template_row(row)).collect()
     }
 
     /// How many templates an organization has.
@@ -183,6 +184,7 @@ impl Tx {
         id: ObjectId,
         contents: &Contents,
     ) -> Result<TemplateRow, StoreError> {
+        let (contents, sealed_under) = self.stored_contents(contents)?;
         let row = sqlx::query_as!(
             Row,
             r#"insert into templates (template_id, organization_id, name, contents, sealed_under) values ($1, $2, $3, $4, $5)
@@ -192,19 +194,21 @@ impl Tx {
             id.as_bytes(),
             organization.as_bytes(),
             name.as_str(),
-            to_json_text(contents)?,
-            &sealed_under(contents)
+            contents,
+            &sealed_under
         );
-        row.fetch_one(&mut *self.sql).await?.try_into()
+        let row = row.fetch_one(&mut *self.sql).await?;
+        self.template_row(row)
     }
 
     /// Stores contents that differ only in their seals. The revision stays, because no tenant needs that change.
     pub async fn reseal_template(&mut self, row: &TemplateRow) -> Result<(), StoreError> {
+        let (contents, sealed_under) = self.stored_contents(&row.contents)?;
         self.run(sqlx::query!(
             "update templates set contents = $2, sealed_under = $3 where template_id = $1",
             row.id.as_bytes(),
-            to_json_text(&row.contents)?,
-            &sealed_under(&row.contents)
+            contents,
+            &sealed_under
         ))
         .await?;
         Ok(())
@@ -219,23 +223,13 @@ impl Tx {
         .await?;
         Ok(())
     }
-}
 
-fn sealed_under(contents: &Contents) -> Vec<String> {
-    let entries = contents.integrations.values();
-    entries.map(|entry| entry.sealed_under.clone()).collect()
-}
-
-impl TryFrom<Row> for TemplateRow {
-    type Error = StoreError;
-
-    fn try_from(row: Row) -> Result<Self, StoreError> {
-        let contents = serde_json::from_str(&row.contents);
-        Ok(Self {
+    fn template_row(&self, row: Row) -> Result<TemplateRow, StoreError> {
+        Ok(TemplateRow {
             id: ObjectId::from_bytes(id_bytes(&row.template_id)?),
             organization: OrganizationId::from_bytes(id_bytes(&row.organization_id)?),
             name: parsed(&row.name, "name of a template")?,
-            contents: contents.map_err(|_| StoreError::Corrupt("template"))?,
+            contents: read_contents(&self.server_key, &row.contents)?,
             revision: unsigned(row.revision)?,
             created_at: row.created_at,
             updated_at: row.updated_at,

@@ -37,7 +37,9 @@ impl Relay {
             PathBuf::from(format!("\0{name}"))
         } else {
             let folder = std::env::temp_dir().join(name);
-            std::fs::create_dir(&folder)?;
+            // Whoever reaches the socket can use the client certificate.
+            let mut builder = std::fs::DirBuilder::new();
+            std::os::unix::fs::DirBuilderExt::mode(&mut builder, 0o700).create(&folder)?;
             folder
         };
         let listener = UnixListener::bind(folder.join(format!(".s.PGSQL.{port}")))?;

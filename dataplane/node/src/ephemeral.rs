@@ -7,6 +7,7 @@ use std::fs::{self, File, TryLockError};
 use std::io;
 use std::path::{Path, PathBuf};
 
+use crate::data_folder::make_private;
 use crate::metering;
 
 /// Its name in the data folder.
@@ -25,7 +26,7 @@ impl EphemeralFolder {
     /// Removes what the last start has left, except usage that the control plane has not got yet.
     pub(crate) fn empty_in(data_dir: &Path) -> io::Result<Self> {
         let path = data_dir.join(FOLDER);
-        fs::create_dir_all(&path)?;
+        make_private(&path)?;
         let lock = File::create(path.join(LOCK_FILE))?;
         lock.try_lock().map_err(|error| match error {
             TryLockError::WouldBlock => io::Error::other("another node uses it"),

@@ -39,7 +39,7 @@ use crate::control_plane::{
 };
 use crate::copies::{ConfigCatchUp, CopySource, Fingerprints};
 use crate::credential_uses;
-use crate::data_folder::shards_folder;
+use crate::data_folder::{make_private, shards_folder};
 use crate::dispatch::Dispatcher;
 use crate::ephemeral::EphemeralFolder;
 use crate::eraser::Eraser;
@@ -76,7 +76,7 @@ async fn run_until(
     on_ready: fn(),
     mut shutdown: BoxFuture<'static, ()>,
 ) -> Result<(), NodeError> {
-    let _folder = use_ephemeral_folder(&mut options)?;
+    let _folder = prepare_data_folder(&mut options)?;
     before_joining::check_options(&options)?;
     let damage = DamageMonitor::default();
     let Err(failure) = open_and_serve(&options, &damage, on_ready, &mut shutdown).await else {
@@ -115,17 +115,19 @@ async fn open_and_serve(
     served.map(drop)
 }
 
-/// Gives an ephemeral node an empty data folder.
-fn use_ephemeral_folder(options: &mut NodeOptions) -> Result<Option<EphemeralFolder>, NodeError> {
-    if !options.is_ephemeral() {
-        return Ok(None);
-    }
-    let folder = EphemeralFolder::empty_in(&options.data_dir).map_err(|error| {
+/// Closes the data folder to other users. Gives an ephemeral node an empty one.
+fn prepare_data_folder(options: &mut NodeOptions) -> Result<Option<EphemeralFolder>, NodeError> {
+    let unusable = |error| {
         let data_dir = options.data_dir.display();
         NodeError::Setup(format!(
             "the data folder {data_dir} cannot be used: {error}"
         ))
-    })?;
+    };
+    make_private(&options.data_dir).map_err(unusable)?;
+    if !options.is_ephemeral() {
+        return Ok(None);
+    }
+    let folder = EphemeralFolder::empty_in(&options.data_dir).map_err(unusable)?;
     options.data_dir.clone_from(&folder.path);
     Ok(Some(folder))
 }

@@ -1,5 +1,6 @@
 //! The network between nodes and the control plane shows no secret, and a node gets revocations without it.
 
+use std::os::unix::fs::PermissionsExt as _;
 use std::sync::{Arc, Mutex};
 
 use tokio::io::{AsyncRead, AsyncReadExt as _, AsyncWrite, AsyncWriteExt as _};
@@ -57,7 +58,7 @@ async fn carry(
 }
 
 #[tokio::test]
-async fn nothing_can_be_read_between_a_node_and_the_control_plane() {
+async fn others_can_read_neither_a_nodes_traffic_with_the_control_plane_nor_its_folder() {
     let database = migrated_database();
     let mut operator = Operator::new(&database).await;
     let network = Network::of(&mut operator).await;
@@ -68,6 +69,9 @@ async fn nothing_can_be_read_between_a_node_and_the_control_plane() {
     site.tessera("retained set acme door/code 4711").await;
     let read = site.tessera("retained get acme door/code").await;
     assert!(text(&read).contains("4711"));
+
+    let data_dir = std::fs::metadata(site.sandbox.path("machine-1")).unwrap();
+    assert_eq!(data_dir.permissions().mode() & 0o777, 0o700);
 
     let seen = String::from_utf8_lossy(&network.seen.lock().unwrap()).into_owned();
     assert!(seen.contains("/internal/v1/push?") && seen.contains("/internal/v1/answers"));

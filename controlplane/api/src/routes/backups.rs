@@ -91,7 +91,7 @@ async fn answer(app: &App, auditor: &Auditor, call: BackupCall) -> Result<Respon
         BackupCall::Begin(wanted, node) => json(restore::begin(app, auditor, &wanted, node).await?),
         BackupCall::Clear(attempt) => json(restore::clear(app, attempt).await?),
         BackupCall::SetTenant(attempt, saved) => {
-            restore::set_tenant(app, attempt, &saved).await.map(json)?
+            restore::set_tenant(app, attempt, *saved).await.map(json)?
         }
         BackupCall::AddCredentials(attempt, page) => restore::add_credentials(app, attempt, &page)
             .await

@@ -5,7 +5,6 @@
 use std::collections::BTreeSet;
 
 use tessera_domain::backup::SavedTenant;
-use tessera_domain::second_factor::former_fingerprints;
 use tessera_store::{StoreError, TemplateRow, TenantRow, Tx, View};
 use tessera_tenancy::{ObjectName, OrganizationId, encode_hex};
 
@@ -75,13 +74,10 @@ async fn share(
     Ok(found)
 }
 
-/// Moves one template from a former server key to the current one. Returns whether there may be more.
+/// Moves one template from a former server key, or from none, to the current one. Returns whether there may be more.
 pub(crate) async fn reseal(tx: &mut Tx, app: &App) -> Result<bool, StoreError> {
-    let former = former_fingerprints(&app.server_key);
-    if former.is_empty() {
-        return Ok(false);
-    }
-    let Some(old) = tx.lock_template_under(&former).await? else {
+    let outdated = tx.outdated_seals().await?;
+    let Some(old) = tx.lock_template_under(&outdated).await? else {
         return Ok(false);
     };
     let (mut new, mut is_whole) = (old.clone(), true);

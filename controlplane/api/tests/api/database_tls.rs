@@ -101,6 +101,7 @@ async fn open(url: String) -> Store {
         url,
         connections_max: 2,
         timeout: Duration::from_secs(20),
+        server_key: crate::rig::Rig::server_key(),
     };
     Store::open(options).await.unwrap()
 }

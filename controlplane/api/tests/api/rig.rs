@@ -257,6 +257,11 @@ impl Rig {
         database
     }
 
+    /// The one that it starts with.
+    pub(crate) fn server_key() -> tessera_tenancy::ServerKey {
+        tessera_tenancy::ServerKey::from_bytes([0x22; 32])
+    }
+
     pub(crate) fn push_key() -> FrameKey {
         FrameKey::from_bytes(PUSH_KEY)
     }

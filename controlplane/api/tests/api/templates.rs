@@ -2,6 +2,7 @@
 
 mod recovery;
 mod rollout;
+mod sealing;
 mod secrecy;
 
 use reqwest::Method;

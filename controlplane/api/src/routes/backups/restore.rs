@@ -124,15 +124,16 @@ pub(super) async fn clear(app: &App, attempt: Attempt) -> Result<bool, ApiError>
 pub(super) async fn set_tenant(
     app: &App,
     attempt: Attempt,
-    saved: &SavedTenant,
+    mut saved: SavedTenant,
 ) -> Result<(), ApiError> {
+    app.store.open_saved_objects(&mut saved)?;
     saved.check()?;
     let (mut tx, tenant, row) = open(app, attempt).await?;
     if row.stage == RestoreStage::Clearing {
         let stage = RestoreStage::Loading;
         tx.set_restore(tenant.id, RestoreRow { stage, ..row })
             .await?;
-        Box::pin(set_saved_tenant(&mut tx, &tenant, saved)).await?;
+        Box::pin(set_saved_tenant(&mut tx, &tenant, &saved)).await?;
     }
     commit(app, tx).await
 }
