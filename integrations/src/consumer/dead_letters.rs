@@ -3,6 +3,7 @@
 use std::future::ready;
 use std::sync::Arc;
 
+use tessera_api_types::Secret;
 use tessera_api_types::worker::{Assignment, DeadLetterNote};
 use tessera_sdk::mqtt::{
     Client, Connected, ForwardedProperties, ForwardedProperty, Message, Qos, ReasonCode,
@@ -19,6 +20,8 @@ use crate::status::for_tenant;
 
 pub(super) struct DeadLetters {
     topic: String,
+    /// Seals the errors of a template's target. They are the organization's, and the tenant's backup has the dead letters.
+    seal: Option<Secret>,
     /// Most integrations never need it, so it is created for the first dead letter.
     session: Session,
     has_session: bool,
@@ -41,6 +44,7 @@ impl DeadLetters {
         };
         Self {
             topic,
+            seal: (assignment.is_copy()).then(|| assignment.login.password.clone()),
             session,
             has_session: false,
             publisher,
@@ -53,6 +57,10 @@ impl DeadLetters {
     /// A full tenant lets it wait for any time. It is not sent again meanwhile, because each copy could be stored in the end.
     /// The keep alive notices a broker that is gone.
     pub(super) async fn store(&mut self, record: &Record, error: &str) -> Result<Outcome, Failure> {
+        let mut error = for_tenant(error);
+        if let Some(password) = &self.seal {
+            error = tessera_channel::note::seal(password.expose(), &error);
+        }
         let Some(letter) = wrap(&self.topic, record, error) else {
             return Ok(Outcome::Dropped);
         };
@@ -114,7 +122,7 @@ impl DeadLetters {
 }
 
 /// The dead letter of a record. It never expires. `None`: its note is too long for a property.
-fn wrap(topic: &str, record: &Record, error: &str) -> Option<Message> {
+fn wrap(topic: &str, record: &Record, error: String) -> Option<Message> {
     let original = &record.message;
     let note = DeadLetterNote {
         id: record.id.clone(),
@@ -124,7 +132,7 @@ fn wrap(topic: &str, record: &Record, error: &str) -> Option<Message> {
         retain: original.retain,
         client_id: record.client_id.clone(),
         username: record.username.clone(),
-        error: for_tenant(error),
+        error,
     };
     let note = escape_for_mqtt(&serde_json::to_string(&note).ok()?);
     // Only a message of another broker can have too many.
@@ -187,7 +195,7 @@ mod tests {
             Record::unstamped(&origin(), message_with(&[(DeadLetterNote::PROPERTY, "{}")]));
         record.message.retain = true;
         record.client_id = Some("\u{7f}\u{1ffff}ä\"".to_owned());
-        let letter = wrap("dead", &record, &"\u{ffff}\0".repeat(50_000)).unwrap();
+        let letter = wrap("dead", &record, for_tenant(&"\u{ffff}\0".repeat(50_000))).unwrap();
         assert!(!letter.has_disallowed_characters() && !letter.retain);
         assert!(letter.body_bytes() < 8 << 10);
         assert_eq!(restore(&origin(), letter), Some(record));

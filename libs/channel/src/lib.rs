@@ -9,8 +9,12 @@
 //! ```text
 //! length u32 | nonce | ciphertext | tag        the record's number is the associated data
 //! ```
+//!
+//! [`note`] uses the same records for a text that a worker leaves for the control plane.
 
 #![warn(missing_docs)]
+
+pub mod note;
 
 use aws_lc_rs::aead::{AES_256_GCM, Aad, LessSafeKey, NONCE_LEN, Nonce, UnboundKey};
 use aws_lc_rs::constant_time::verify_slices_are_equal;

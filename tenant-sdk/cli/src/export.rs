@@ -89,8 +89,8 @@ impl ExportArgs {
         let source = Source::new(client, tenant.id.to_string());
         messages::check_readable(&source).await?;
         let mut folder = Folder::create(&self.to)?;
-        configuration::write(&source, &mut folder).await?;
-        let properties_omitted = messages::write(&source, &mut folder).await?;
+        let own_integrations = configuration::write(&source, &mut folder).await?;
+        let properties_omitted = messages::write(&source, &mut folder, own_integrations).await?;
         // The lists of a tenant that was deleted meanwhile may have ended early.
         let after = source.tenant().await?;
         ensure!(after.id == tenant.id, "it was spread meanwhile");

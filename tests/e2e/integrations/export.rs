@@ -8,6 +8,7 @@ use std::path::Path;
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD as BASE64;
 use serde_json::{Value, json};
+use tessera_api_types::{IntegrationState, IntegrationStatus};
 use tessera_sdk::mqtt::{self, ForwardedProperties, ForwardedProperty, Message, Qos};
 
 use super::endpoint::{Endpoint, POISON};
@@ -91,6 +92,73 @@ async fn an_export_has_every_byte_of_a_suspended_tenant_and_no_secret() {
     left.sort();
     assert_eq!(left, ["live", "out"]);
     rig.dev.stop().await;
+}
+
+#[tokio::test]
+async fn the_addresses_and_errors_of_a_template_reach_neither_an_export_nor_a_backup() {
+    let (mut rig, endpoint) = (Rig::start().await, Endpoint::start().await);
+    let tenant = rig.json("api get_tenant tenant=demo").await;
+    let organization = tenant["organization"].as_str().unwrap();
+    let keys_url = format!("{}hush-keys", endpoint.url);
+    let template = json!({
+        "policies": {"device": {"statements": []}},
+        "token_issuers": {"app": {"issuer": "app", "keys_url": keys_url, "algorithms": ["RS256"], "policy_name": "device"}},
+        "event_webhooks": {"events": {"url": endpoint.url, "headers": {"x-hush": "1"}, "events": ["tessera.session.expired.v1"]}},
+        "integrations": {"hook": {"filters": ["bad/#"], "target": {"http": {"url": endpoint.url}}}},
+    });
+    let template = serde_json::from_value(template).unwrap();
+    let saving = rig
+        .rest
+        .api()
+        .put_template(organization, "customer", &template);
+    saving.await.unwrap();
+    rig.run("api patch_tenant tenant=demo template=customer")
+        .await;
+    let is_active = |status: &IntegrationStatus| status.state == IntegrationState::Active;
+    rig.until("hook", "it is active", is_active).await;
+    send(
+        &rig.device("demo").await.client,
+        "bad/1",
+        POISON.as_bytes(),
+        false,
+    )
+    .await;
+    rig.until("hook", "it is set aside", |status| {
+        status.dead_letters == Some(1)
+    })
+    .await;
+    let letters = rig.call("list_dead_letters", "hook").await;
+    let error = letters
+        .pointer("/data/0/error")
+        .or_else(|| letters.pointer("/0/error"));
+    let error = error.unwrap().as_str().unwrap();
+    assert!(error.contains("422"), "the organization reads it: {error}");
+
+    let [export, backup] = ["export", "backup"].map(|name| rig.sandbox.path(name));
+    rig.run(&format!("tenant export demo --to {}", export.display()))
+        .await;
+    rig.run(&format!("backup tenant demo --to {}", backup.display()))
+        .await;
+    let address = endpoint.url.split('/').nth(2).unwrap();
+    for folder in [&export, &backup] {
+        let all = all_text(folder);
+        assert!(
+            all.contains("bad/1"),
+            "{} has the dead letter",
+            folder.display()
+        );
+        for withheld in [address, "hush", error] {
+            assert!(!all.contains(withheld), "{}: {withheld}", folder.display());
+        }
+    }
+    rig.dev.stop().await;
+}
+
+fn all_text(path: &Path) -> String {
+    fs::read_dir(path).map_or_else(
+        |_a_file| String::from_utf8_lossy(&fs::read(path).unwrap()).into_owned(),
+        |entries| entries.map(|one| all_text(&one.unwrap().path())).collect(),
+    )
 }
 
 /// Bytes without a period that a wrong offset could hit.

@@ -235,6 +235,14 @@ impl Opened {
         text
     }
 
+    /// The same for the error in a dead letter, which is sealed if the integration is a copy.
+    pub(crate) fn error_of_dead_letter(&self, stored: &str) -> String {
+        let password = self.secrets.as_ref().map(|secrets| secrets.login.expose());
+        let text = tessera_channel::note::open(password.unwrap_or_default(), stored);
+        let lost = "The error cannot be read any more, because the integration has a new login, as after a restore.";
+        self.cleaned(text.as_deref().unwrap_or(lost))
+    }
+
     /// Whether messages that are published from now on reach its backlog.
     pub(crate) fn has_subscribed(&self) -> bool {
         (0..self.row.definition.consumers)

@@ -1,5 +1,7 @@
 //! Writes retained and queued messages, each with its whole payload.
 
+use std::collections::BTreeSet;
+
 use anyhow::{Context as _, bail, ensure};
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD as BASE64;
@@ -23,6 +25,8 @@ const ATTEMPTS_MAX: usize = 10;
 struct Writer<'a> {
     source: &'a Source,
     folder: &'a mut Folder,
+    /// The errors of all other integrations are the organization's.
+    own_integrations: BTreeSet<String>,
     properties_omitted: u64,
 }
 
@@ -33,13 +37,18 @@ pub(super) async fn check_readable(source: &Source) -> anyhow::Result<()> {
 }
 
 /// Returns how many messages lack their properties.
-pub(super) async fn write(source: &Source, folder: &mut Folder) -> anyhow::Result<u64> {
+pub(super) async fn write(
+    source: &Source,
+    folder: &mut Folder,
+    own_integrations: BTreeSet<String>,
+) -> anyhow::Result<u64> {
     for file in [RETAINED, QUEUED, BACKLOGS, DEAD_LETTERS] {
         folder.begin(file)?;
     }
     let mut writer = Writer {
         source,
         folder,
+        own_integrations,
         properties_omitted: 0,
     };
     let written = writer.write_retained().await;
@@ -93,6 +102,8 @@ impl Writer<'_> {
         let of_queue = OF_QUEUE.iter();
         let of_queue = of_queue.filter_map(|name| Some((*name, queue.get(name)?.clone())));
         let (id, of_queue) = (text_in(queue, "id")?, Value::from_iter(of_queue));
+        let integration = queue["integration"].as_str();
+        let is_own = integration.is_some_and(|name| self.own_integrations.contains(name));
         let last = number_in(queue, "last_sequence")?;
         let mut list = self.source.list(&["queues", id, "messages"], &[]);
         while let Some(listed) = unless_gone(list.next().await)?.flatten() {
@@ -104,6 +115,9 @@ impl Writer<'_> {
             let (path, sequence) = (["queues", id, "message"], sequence.to_string());
             let message = self.whole(Some(listed), &path, ("sequence", &sequence));
             if let Some(mut message) = message.await? {
+                if !is_own {
+                    message.remove("error");
+                }
                 message.insert("queue".to_owned(), of_queue.clone());
                 self.add(file, message)?;
             }

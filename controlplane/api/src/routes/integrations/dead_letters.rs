@@ -217,6 +217,6 @@ fn dead_letter(integration: &Opened, sequence: u64, message: StoredMessage) -> D
     };
     (shown.id, shown.time, shown.topic) = (note.id, time_of(note.time_ms), note.topic);
     (shown.client_id, shown.username) = (note.client_id, note.username);
-    shown.error = integration.cleaned(&note.error);
+    shown.error = integration.error_of_dead_letter(&note.error);
     shown
 }

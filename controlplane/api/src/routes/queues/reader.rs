@@ -107,7 +107,7 @@ impl QueueReader<'_> {
         (origin.client_id, origin.username) = (note.client_id, note.username);
         shown.origin = Some(origin);
         let owner = self.integration.as_ref();
-        shown.error = owner.map(|integration| integration.cleaned(&note.error));
+        shown.error = owner.map(|integration| integration.error_of_dead_letter(&note.error));
     }
 }
 
