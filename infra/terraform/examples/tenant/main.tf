@@ -54,6 +54,7 @@ resource "tessera_credential" "backend" {
   username            = "backend"
   password_wo         = var.backend_password
   password_wo_version = 1
+  everything          = true
 }
 
 resource "tessera_token_issuer" "app" {

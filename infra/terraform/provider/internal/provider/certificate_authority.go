@@ -41,7 +41,7 @@ func (c *certificateAuthority) read(ctx context.Context, op operation) (string, 
 	if !strings.Contains(withoutSpace(c.Certificate), withoutSpace(found.Certificate)) {
 		c.Certificate = found.Certificate
 	}
-	c.UsernameFrom, c.loginPolicy = found.UsernameFrom, loginPolicyOf(found.PolicyName, found.Policy)
+	c.UsernameFrom, c.loginPolicy = found.UsernameFrom, c.refreshed(found.PolicyName, found.Policy)
 	return found.ETag, nil
 }
 
@@ -51,12 +51,16 @@ func (c *certificateAuthority) create(ctx context.Context, op operation) error {
 	return createIfAbsent(ctx, op, c.Name, c)
 }
 
-func (c *certificateAuthority) update(ctx context.Context, op operation, _ certificateAuthority, etag string) error {
+func (c *certificateAuthority) update(ctx context.Context, op operation, before certificateAuthority, etag string) error {
+	if err := c.checkChange(before.loginPolicy); err != nil {
+		return err
+	}
 	body := tessera.CertificateAuthorityPut{
 		Certificate:  c.Certificate,
 		UsernameFrom: c.UsernameFrom,
 		PolicyName:   c.PolicyName,
 		Policy:       c.ownPolicy(),
+		Everything:   c.Everything,
 	}
 	op.diagnostics.Append(op.config.GetAttribute(ctx, path.Root("verification_wo"), &body.Verification)...)
 	return errorOf(op.client.PutCertificateAuthority(ctx, c.TenantID, c.Name, body, op.write(etag)...))

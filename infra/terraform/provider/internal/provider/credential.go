@@ -39,7 +39,7 @@ type credential struct {
 func (*credential) schema() schema.Schema {
 	fingerprint := stringvalidator.RegexMatches(regexp.MustCompile("^[0-9a-f]{64}$"), "must be 64 of 0-9 and a-f")
 	return schema.Schema{
-		Description: "The login of a device. Without policy_name and statements, it may do everything in its tenant.",
+		Description: "The login of a device. Without a secret, password or certificate, it gives its policy to whoever proves its name in another way.",
 		Attributes: map[string]schema.Attribute{
 			"id":            generated("Its id."),
 			"tenant_id":     tenantReference(),
@@ -61,7 +61,7 @@ func (*credential) schema() schema.Schema {
 				Validators:  []validator.String{stringvalidator.AlsoRequires(path.MatchRoot("password_wo_version"))},
 			},
 			"password_wo_version": schema.Int64Attribute{
-				Description: "Change it to send password_wo again. The password before stays valid until the next change.",
+				Description: "Change it to send password_wo again. That ends the former password.",
 				Optional:    true,
 				Validators:  []validator.Int64{int64validator.AlsoRequires(path.MatchRoot("password_wo"))},
 			},
@@ -76,6 +76,7 @@ func (*credential) schema() schema.Schema {
 			},
 			"policy_name": loginPolicyAttributes["policy_name"],
 			"statements":  loginPolicyAttributes["statements"],
+			"everything":  loginPolicyAttributes["everything"],
 		},
 	}
 }
@@ -102,7 +103,7 @@ func (c *credential) read(ctx context.Context, op operation) (string, error) {
 	for _, certificate := range found.Certificates {
 		c.Fingerprints = append(c.Fingerprints, certificate.Fingerprint)
 	}
-	c.loginPolicy = loginPolicyOf(found.PolicyName, found.Policy)
+	c.loginPolicy = c.refreshed(found.PolicyName, found.Policy)
 	return found.ETag, nil
 }
 
@@ -136,6 +137,7 @@ func (c *credential) create(ctx context.Context, op operation) error {
 		Certificates: c.Fingerprints,
 		PolicyName:   c.PolicyName,
 		Policy:       c.ownPolicy(),
+		Everything:   c.Everything,
 	}, op.write("")...)
 	if err != nil {
 		return err
@@ -146,9 +148,12 @@ func (c *credential) create(ctx context.Context, op operation) error {
 }
 
 func (c *credential) update(ctx context.Context, op operation, before credential, etag string) error {
-	patch := tessera.CredentialPatch{Certificates: c.Fingerprints, PolicyName: c.PolicyName}
-	if c.PolicyName == nil {
-		patch.Policy = tessera.SetOrNull(c.ownPolicy())
+	if err := c.checkChange(before.loginPolicy); err != nil {
+		return err
+	}
+	patch := tessera.CredentialPatch{Certificates: c.Fingerprints, PolicyName: c.PolicyName, Everything: c.Everything}
+	if own := c.ownPolicy(); own != nil {
+		patch.Policy = tessera.Set(*own)
 	}
 	if !c.PasswordVersion.Equal(before.PasswordVersion) {
 		patch.Password = tessera.SetOrNull(configuredPassword(ctx, op))

@@ -53,10 +53,10 @@ func TestAccPasswordAndPolicy(t *testing.T) {
 		},
 		imports("tessera_credential.it", i.slug+"/device", "password_wo_version"),
 		importsInTenant("tessera_policy.it", i.slug+"/shared"),
-		{Config: second, Check: i.accepts("second password", "b")},
-		// A password stays valid until the second change after it.
-		{PreConfig: func() { denyAll(); setPassword(); setPassword() }, Config: second, Check: i.accepts("second password", "b")},
-		{Config: allowing("b") + device(certificate), Check: i.refuses("second password", "b", badPassword)},
+		{Config: second, Check: all(i.accepts("second password", "b"), i.refuses("first password", "b", badPassword))},
+		{PreConfig: func() { denyAll(); setPassword() }, Config: second, Check: i.accepts("second password", "b")},
+		{Config: allowing("b") + device(certificate), ExpectError: message("lift it with everything = true")},
+		{Config: allowing("b") + device(certificate, "everything = true"), Check: i.refuses("second password", "b", badPassword)},
 		{Config: alone, Check: all(i.lacks(i.path("credentials", "device")), i.lacks(i.path("policies", "shared")))},
 		{PreConfig: denyAll, Config: allowing("a"), ExpectError: message("exists: import it")},
 	})

@@ -8,7 +8,7 @@ import (
 )
 
 // object is what policies, token issuers, certificate authorities and webhooks share: each has a name in its tenant,
-// and PUT creates it or replaces it whole.
+// and PUT creates or replaces it.
 type object struct {
 	TenantID string `tfsdk:"tenant_id"`
 	Name     string `tfsdk:"name"`

@@ -97,7 +97,12 @@ func TestAccTokenIssuer(t *testing.T) {
 			Config: alone + issuerWithKey(first, "variable_claims = [\"iss\"]\n"+allowPublish("{claim.iss}")),
 			Check:  all(i.accepts(tokenOf(first), "app"), i.refuses(tokenOf(first), "b", notAuthorized)),
 		},
-		{Config: alone + issuerWithKey(second, ""), Check: i.accepts(tokenOf(second), "b")},
+		{Config: alone + issuerWithKey(second, ""), ExpectError: message("lift it with everything = true")},
+		{
+			Config: alone + issuerWithKey(second, "everything = true\nclient_id_claim = \"client\"\naudience = \"mqtt\""),
+			Check:  i.has(i.path(tokenIssuers, "app"), `"client_id_claim":"client"`),
+		},
+		{Config: alone + issuerWithKey(second, "everything = true"), Check: i.accepts(tokenOf(second), "b")},
 		{PreConfig: otherClaim, Config: alone + issuerWithKey(second, ""), Check: i.accepts(tokenOf(second), "b")},
 		{Config: withKeysURL("any_audience = true"), Check: i.has(i.path(tokenIssuers, "app"), `"any_audience":true`)},
 		{Config: withKeysURL(""), Check: i.has(i.path(tokenIssuers, "app"), `"any_audience":false`)},

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 
+	"github.com/hashicorp/terraform-plugin-framework-validators/boolvalidator"
 	"github.com/hashicorp/terraform-plugin-framework-validators/setvalidator"
 	"github.com/hashicorp/terraform-plugin-framework/resource/schema"
 	"github.com/hashicorp/terraform-plugin-framework/schema/validator"
@@ -54,7 +55,7 @@ var statementSchema = schema.NestedAttributeObject{
 			Required:    true,
 		},
 		"topics": schema.SetAttribute{
-			Description: "Topic filters. A level may be {username}, {client_id}, {label.NAME} or {claim.NAME}. Leave it out for connect.",
+			Description: "Topic filters. A level may be {username}, {client_id}, {label.NAME} or {claim.NAME}. For connect, they are client identifiers; leave it out for all.",
 			ElementType: types.StringType,
 			Optional:    true,
 			Validators:  []validator.Set{setvalidator.SizeAtLeast(1)},
@@ -109,22 +110,45 @@ func (p *policy) delete(ctx context.Context, op operation) error {
 type loginPolicy struct {
 	PolicyName *string     `tfsdk:"policy_name"`
 	Statements []statement `tfsdk:"statements"`
+	Everything *bool       `tfsdk:"everything"`
 }
 
-func loginPolicyOf(name string, own *tessera.Policy) loginPolicy {
-	if name != "" || own == nil {
-		return loginPolicy{PolicyName: nilIfZero(name)}
+// refreshed is the policy that was found. Only the state knows whether everything was asked for.
+func (l loginPolicy) refreshed(name string, own *tessera.Policy) loginPolicy {
+	found := loginPolicy{PolicyName: nilIfZero(name), Everything: l.Everything}
+	if name == "" && own != nil {
+		found.Statements = statementsOf(own.Statements)
 	}
-	return loginPolicy{Statements: statementsOf(own.Statements)}
+	if found.isLimited() && l.allowsEverything() {
+		found.Everything = nil
+	}
+	return found
+}
+
+func (l loginPolicy) isLimited() bool { return l.PolicyName != nil || l.Statements != nil }
+
+func (l loginPolicy) allowsEverything() bool { return l.Everything != nil && *l.Everything }
+
+// checkChange refuses a plan that only leaves out the policy. The API would keep it, and the state would be wrong.
+func (l loginPolicy) checkChange(before loginPolicy) error {
+	if before.isLimited() && !l.isLimited() && !l.allowsEverything() {
+		return errors.New("it has a policy: give policy_name or statements, or lift it with everything = true")
+	}
+	return nil
 }
 
 var loginPolicyAttributes = attributes{
 	"policy_name": schema.StringAttribute{Description: "The name of a shared policy.", Optional: true},
 	"statements": schema.SetNestedAttribute{
-		Description:  "A policy of its own. Without this and policy_name, its devices may do everything in their tenant.",
+		Description:  "A policy of its own.",
 		NestedObject: statementSchema,
 		Optional:     true,
 		Validators:   []validator.Set{setvalidator.ConflictsWith(sibling("policy_name"))},
+	},
+	"everything": schema.BoolAttribute{
+		Description: "Its devices may do everything in their tenant. Once that has a policy, a new login needs this, policy_name or statements.",
+		Optional:    true,
+		Validators:  []validator.Bool{boolvalidator.ConflictsWith(sibling("policy_name"), sibling("statements"))},
 	},
 }
 

@@ -74,6 +74,6 @@ func TestAccWritesWhoseAnswersAreLostAreDoneOnce(t *testing.T) {
 	i.run([]resource.TestStep{
 		{Config: config(1, "first"), Check: all(hasOneKey, resource.TestCheckResourceAttrSet("tessera_event_webhook.it", "secret"))},
 		// Each write with If-Match is refused when it is sent again, because the first attempt has changed the ETag.
-		{Config: config(2, "second"), Check: all(i.accepts("second password", "second"), i.accepts("first password", "second"))},
+		{Config: config(2, "second"), Check: all(i.accepts("second password", "second"), i.refuses("first password", "second", badPassword))},
 	})
 }

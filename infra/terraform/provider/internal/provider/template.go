@@ -94,7 +94,7 @@ func (t *template) create(ctx context.Context, op operation) error {
 }
 
 func (t *template) update(ctx context.Context, op operation, before template, etag string) error {
-	body, err := t.request(ctx, targetSecrets{op: op, areManaged: !t.SecretsVersion.IsNull() || !before.SecretsVersion.IsNull()})
+	body, err := t.request(ctx, before, targetSecrets{op: op, areManaged: !t.SecretsVersion.IsNull() || !before.SecretsVersion.IsNull()})
 	if err != nil {
 		return err
 	}
@@ -118,7 +118,7 @@ func (t *template) update(ctx context.Context, op operation, before template, et
 	return nil
 }
 
-func (t *template) request(ctx context.Context, secrets targetSecrets) (body tessera.TemplatePut, err error) {
+func (t *template) request(ctx context.Context, before template, secrets targetSecrets) (body tessera.TemplatePut, err error) {
 	body = tessera.TemplatePut{
 		Settings:      t.Settings,
 		Caps:          t.Caps,
@@ -132,7 +132,7 @@ func (t *template) request(ctx context.Context, secrets targetSecrets) (body tes
 		body.Policies[name] = tessera.PolicyPut{Statements: statementsForAPI(policy.Statements)}
 	}
 	for name, issuer := range t.TokenIssuers {
-		if body.TokenIssuers[name], err = issuer.request(); err != nil {
+		if body.TokenIssuers[name], err = issuer.request(before.TokenIssuers[name]); err != nil {
 			return body, fmt.Errorf("token issuer %s: %w", name, err)
 		}
 	}

@@ -40,7 +40,7 @@ func (*tokenIssuer) schema() schema.Schema {
 	return objectSchema("Who issues tokens (JWT) for devices.", loginPolicyAttributes, issuerAttributes(), attributes{
 		"audience": optionalText("What the claim aud must be or contain."),
 		"any_audience": schema.BoolAttribute{
-			Description: "Whether tokens for any application may log in. Default: false with keys_url, true with keys.",
+			Description: "Whether tokens for any application may log in. Default: false.",
 			Optional:    true,
 			Validators:  []validator.Bool{boolvalidator.ConflictsWith(sibling("audience"))},
 		},
@@ -73,8 +73,8 @@ func (t *tokenIssuer) read(ctx context.Context, op operation) (string, error) {
 		return "", err
 	}
 	t.Audience = nilIfZero(found.Audience)
-	// With keys_url the API shows its default, which is no change of an argument that is left out.
-	isDefault := found.KeysURL != "" && found.AnyAudience != nil && !*found.AnyAudience
+	// The API shows its default, which is no change of an argument that is left out.
+	isDefault := found.AnyAudience != nil && !*found.AnyAudience
 	if t.AnyAudience != nil || !isDefault {
 		t.AnyAudience = found.AnyAudience
 	}
@@ -87,7 +87,7 @@ func (t *tokenIssuer) read(ctx context.Context, op operation) (string, error) {
 func (t *issuerTerms) refresh(found *tessera.TokenIssuer) error {
 	t.Issuer, t.KeysURL = found.Issuer, nilIfZero(found.KeysURL)
 	t.UsernameClaim, t.ClientIDClaim, t.PolicyClaim = found.UsernameClaim, nilIfZero(found.ClientIDClaim), nilIfZero(found.PolicyClaim)
-	t.Algorithms, t.loginPolicy = asSet(found.Algorithms), loginPolicyOf(found.PolicyName, found.Policy)
+	t.Algorithms, t.loginPolicy = asSet(found.Algorithms), t.refreshed(found.PolicyName, found.Policy)
 	t.VariableClaims = asSet(found.VariableClaims)
 	if keys := withoutSecrets(string(found.Keys)); keys == nil {
 		t.Keys = nil
@@ -117,29 +117,41 @@ func (t *tokenIssuer) create(ctx context.Context, op operation) error {
 	return createIfAbsent(ctx, op, t.Name, t)
 }
 
-func (t *tokenIssuer) update(ctx context.Context, op operation, _ tokenIssuer, etag string) error {
-	body, err := t.request()
+func (t *tokenIssuer) update(ctx context.Context, op operation, before tokenIssuer, etag string) error {
+	body, err := t.request(before.issuerTerms)
 	if err != nil {
 		return err
 	}
-	body.Audience, body.AnyAudience = t.Audience, t.AnyAudience
+	body.Audience, body.AnyAudience = givenOrRemoved(t.Audience, before.Audience), t.AnyAudience
+	if t.AnyAudience == nil && before.AnyAudience != nil {
+		body.AnyAudience = new(false)
+	}
 	return errorOf(op.client.PutTokenIssuer(ctx, t.TenantID, t.Name, body, op.write(etag)...))
 }
 
-func (t issuerTerms) request() (tessera.TokenIssuerPut, error) {
-	body := tessera.TokenIssuerPut{
-		Issuer:        t.Issuer,
-		KeysURL:       t.KeysURL,
-		Algorithms:    t.Algorithms,
-		UsernameClaim: &t.UsernameClaim,
-		ClientIDClaim: t.ClientIDClaim,
-		PolicyClaim:   t.PolicyClaim,
-		PolicyName:    t.PolicyName,
-		Policy:        t.ownPolicy(),
+// givenOrRemoved is the empty text if the plan removes a text. The API keeps what a request leaves out.
+func givenOrRemoved(planned, before *string) *string {
+	if planned == nil && before != nil {
+		return new("")
 	}
-	// Servers without variables refuse the member, also if it is empty.
-	if len(t.VariableClaims) > 0 {
-		body.VariableClaims = t.VariableClaims
+	return planned
+}
+
+func (t issuerTerms) request(before issuerTerms) (tessera.TokenIssuerPut, error) {
+	if err := t.checkChange(before.loginPolicy); err != nil {
+		return tessera.TokenIssuerPut{}, err
+	}
+	body := tessera.TokenIssuerPut{
+		Issuer:         t.Issuer,
+		KeysURL:        t.KeysURL,
+		Algorithms:     t.Algorithms,
+		UsernameClaim:  &t.UsernameClaim,
+		ClientIDClaim:  givenOrRemoved(t.ClientIDClaim, before.ClientIDClaim),
+		PolicyClaim:    givenOrRemoved(t.PolicyClaim, before.PolicyClaim),
+		PolicyName:     t.PolicyName,
+		Policy:         t.ownPolicy(),
+		Everything:     t.Everything,
+		VariableClaims: t.VariableClaims,
 	}
 	if t.Keys != nil {
 		if body.Keys = json.RawMessage(*t.Keys); !json.Valid(body.Keys) {

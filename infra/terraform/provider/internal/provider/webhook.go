@@ -188,7 +188,7 @@ func (w *loginWebhook) read(ctx context.Context, op operation) (string, error) {
 	if err != nil {
 		return "", err
 	}
-	w.URL, w.CacheSeconds, w.loginPolicy = found.URL, found.CacheSeconds, loginPolicyOf(found.PolicyName, found.Policy)
+	w.URL, w.CacheSeconds, w.loginPolicy = found.URL, found.CacheSeconds, w.refreshed(found.PolicyName, found.Policy)
 	return found.ETag, nil
 }
 
@@ -196,8 +196,12 @@ func (w *loginWebhook) create(ctx context.Context, op operation) error {
 	return createIfAbsent(ctx, op, w.Name, w)
 }
 
-func (w *loginWebhook) update(ctx context.Context, op operation, _ loginWebhook, etag string) error {
+func (w *loginWebhook) update(ctx context.Context, op operation, before loginWebhook, etag string) error {
+	if err := w.checkChange(before.loginPolicy); err != nil {
+		return err
+	}
 	body := tessera.LoginWebhookPut{URL: w.URL, CacheSeconds: new(int(*w.CacheSeconds)), PolicyName: w.PolicyName, Policy: w.ownPolicy()}
+	body.Everything = w.Everything
 	stored, err := op.client.PutLoginWebhook(ctx, w.TenantID, w.Name, body, op.write(etag)...)
 	if err != nil || !w.keepSecret(stored.Secret) {
 		return err
