@@ -33,6 +33,9 @@ async fn a_put_creates_only_once_or_refuses_the_header() {
                 "put_certificate_authority" => {
                     call.json(&json!({"certificate": certificate, "verification": verification}))
                 }
+                // The tenant has a policy by then.
+                "put_token_issuer" => call.json(&json!({"issuer": "shop", "everything": true,
+                    "keys_url": "https://login.example.com/keys"})),
                 _ => call,
             }
         };

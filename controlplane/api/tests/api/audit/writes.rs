@@ -132,7 +132,7 @@ async fn policies_and_issuers(t: &mut Trial<'_>) {
     let inline = json!({"issuer": "shop", "keys": {"keys": [key]}, "algorithms": ["HS256"]});
     t.write("put_token_issuer", &issuer, inline, &["TO +token-issuers/shop"]).await;
     let url = format!("https://login.example.com/keys?key={}", t.secret("key-of-the-issuer"));
-    t.write("put_token_issuer", &issuer, json!({"issuer": "shop", "audience": "a", "keys_url": url}), &["TO ~token-issuers/shop"]).await;
+    t.write("put_token_issuer", &issuer, json!({"issuer": "shop", "audience": "a", "keys_url": url, "algorithms": ["ES256"]}), &["TO ~token-issuers/shop"]).await;
     t.write("delete_token_issuer", &issuer, NONE, &["TO -token-issuers/shop"]).await;
 
     let token = json!({"username": "browser", "statements": rules("x")});
