@@ -28,7 +28,10 @@ async fn a_dry_run_of_a_sheet_tells_what_its_import_then_does() {
     let file = sandbox.path("devices.csv");
     let sheet = "\u{feff}Username;Password;Policy;Labels\r\nKüche;pass,word 1;;site=north\r\nb;password 2;missing\r\nc;\r\n";
     fs::write(&file, sheet).unwrap();
-    let line = format!("credential import demo {} -o json", file.display());
+    let line = format!(
+        "credential import demo {} --everything -o json",
+        file.display()
+    );
     for (outcome, lines) in [
         ("created: 1, refused: 2", 3..=4),
         ("created: 0, refused: 3", 2..=4),
@@ -78,7 +81,7 @@ async fn a_dry_run_of_a_sheet_tells_what_its_import_then_does() {
         ("import emqx demo".to_owned(), "user_id"),
     ] {
         fs::write(&file, sheet.replace("user_id", header)).unwrap();
-        let line = format!("{command} {} --dry-run", file.display());
+        let line = format!("{command} {} --everything --dry-run", file.display());
         let said = text(&sandbox.tessera(&line).await.stderr);
         let expected = "`demo.`: 1. The tenant is added to each name, so a device must connect as demo.demo.meter-1.";
         assert!(said.contains(expected), "{said}");
@@ -94,7 +97,7 @@ async fn users_of_mosquitto_and_emqx_log_in_with_their_passwords() {
     fs::write(&passwords, PASSWORDS).unwrap();
     fs::write(&rules, RULES).unwrap();
     let line = format!(
-        "import mosquitto demo --passwords {} --acl {}",
+        "import mosquitto demo --passwords {} --acl {} --mosquitto-version 2.0",
         passwords.display(),
         rules.display()
     );
@@ -109,7 +112,10 @@ async fn users_of_mosquitto_and_emqx_log_in_with_their_passwords() {
     let users = sandbox.path("users.csv");
     fs::write(&users, EMQX_USERS).unwrap();
     let done = sandbox
-        .tessera(&format!("import emqx demo {}", users.display()))
+        .tessera(&format!(
+            "import emqx demo {} --everything",
+            users.display()
+        ))
         .await;
     assert!(done.status.success(), "{}", text(&done.stderr));
 
@@ -170,13 +176,17 @@ async fn clients_of_mosquittos_dynamic_security_log_in_and_have_the_rights_of_th
     );
     fs::write(&file, made).unwrap();
     let line = format!(
-        "import mosquitto demo --dynamic-security {}",
+        "import mosquitto demo --dynamic-security {} --mosquitto-version 2.0",
         file.display()
     );
     let done = sandbox.tessera(&line).await;
     let said = text(&done.stderr);
     assert_eq!(done.status.code(), Some(1), "{said}");
-    for expected in ["6 credentials imported", "anonymousGroup", "left out: 2"] {
+    for expected in [
+        "7 credentials imported",
+        "anonymousGroup",
+        "without a password: 1",
+    ] {
         assert!(said.contains(expected), "{said}");
     }
     for (name, is_imported) in [("s1", true), ("dashboard", true), ("retired", false)] {
@@ -190,8 +200,76 @@ async fn clients_of_mosquittos_dynamic_security_log_in_and_have_the_rights_of_th
     let shared = json(&sandbox, "credential get demo s2").await["policy_name"].clone();
     let line = format!("policy get demo {}", shared.as_str().unwrap());
     let policy = json(&sandbox, &line).await;
-    assert_eq!(policy["statements"][1]["topics"][0], "up/admin/#");
+    assert_eq!(policy["statements"][2]["topics"][0], "up/admin/#");
     dev.stop().await;
+}
+
+#[tokio::test]
+async fn a_fleet_with_only_certificates_gets_credentials_and_a_policy_for_its_authority() {
+    let sandbox = Sandbox::new();
+    let mut dev = sandbox.start().await;
+    let rules = sandbox.path("acl");
+    fs::write(&rules, RULES).unwrap();
+    let line = format!("import mosquitto demo --acl {} -o json", rules.display());
+    let done = sandbox.tessera(&line).await;
+    let said = text(&done.stderr);
+    assert!(done.status.success(), "{said}");
+    let report: Value = serde_json::from_slice(&done.stdout).unwrap();
+    let name = report["authority_policy"].as_str().unwrap();
+    assert!(
+        said.contains(&format!("certificate-authority set --policy {name}")),
+        "{said}"
+    );
+    let policy = json(&sandbox, &format!("policy get demo {name}")).await;
+    assert_eq!(policy["statements"][0]["topics"][0], "down/{username}");
+    let alice = json(&sandbox, "credential get demo alice").await;
+    assert_eq!(alice["policy"]["statements"][0]["topics"][0], "up/alice");
+    for password in ["", "secret one"] {
+        let login = Login {
+            port: sandbox.mqtt_port,
+            username: "demo.alice".to_owned(),
+            password: password.to_owned(),
+        };
+        assert!(!login.is_accepted().await);
+    }
+    dev.stop().await;
+}
+
+#[tokio::test]
+async fn an_import_that_stops_names_the_cause_and_what_it_has_found() {
+    let sandbox = Sandbox::new();
+    let file = sandbox.path("users");
+    let table = "username,password,is_superuser\na,one,f\nb,two,maybe\n";
+    let export = r#"{"acl_mnesia": [{}], "auth_mnesia": [{"login": "a", "password": "e5e9fa1ba31ecd1ae84f75caaa474f3a663f05f4"}]}"#;
+    for (content, command, cause, remark) in [
+        (
+            PASSWORDS,
+            "mosquitto demo --passwords",
+            "--acl, --policy or --everything",
+            "line 5",
+        ),
+        (table, "emqx demo", "--policy or --everything", "line 3"),
+        (
+            table,
+            "emqx demo --everything --test-user b --test-password two",
+            "not among the users",
+            "true or false",
+        ),
+        (
+            export,
+            "emqx demo --everything",
+            "would allow what the rules",
+            "acl_mnesia",
+        ),
+    ] {
+        fs::write(&file, content).unwrap();
+        let done = sandbox
+            .tessera(&format!("import {command} {}", file.display()))
+            .await;
+        let said = text(&done.stderr);
+        assert_eq!(done.status.code(), Some(1), "{said}");
+        assert!(said.contains(cause) && said.contains(remark), "{said}");
+    }
 }
 
 async fn json(sandbox: &Sandbox, line: &str) -> Value {

@@ -113,7 +113,7 @@ async fn imported_devices_keep_their_host_name_and_login() {
     std::fs::write(&passwords, alice).unwrap();
     run("tenant create moved").await;
     run(&format!(
-        "import mosquitto moved --passwords {}",
+        "import mosquitto moved --everything --passwords {}",
         passwords.display()
     ))
     .await;

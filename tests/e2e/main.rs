@@ -28,6 +28,7 @@ mod full_disk;
 mod full_tenant_warnings;
 mod http_messages;
 mod import;
+mod import_rights;
 mod installation;
 mod integration_alerts;
 mod integrations;

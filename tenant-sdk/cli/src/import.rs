@@ -10,7 +10,8 @@
 //!
 //! # Invariants
 //! - What cannot be taken over is named with its file and line. The rest is imported.
-//! - No device may use more topics than before.
+//! - No device may do more than before. If one may do less, or a rule is left out, the import ends with an error.
+//! - Time and memory grow with the file, and no faster.
 
 mod credential_file;
 mod credentials;
@@ -34,7 +35,7 @@ use tessera_sdk::rest::{Client, Wait};
 
 use crate::access::ApiArgs;
 use crate::output::{Format, note};
-use found::Found;
+use found::{Found, Rights};
 use report::Files;
 
 /// Bytes of a file: some 400,000 logins.
@@ -57,7 +58,7 @@ enum Source {
     ///
     /// Rules and roles become policies; users with equal rules share one. The tenant gets the setting
     /// `wide_subscriptions=filter`: as in mosquitto, a device may subscribe to more than it may read, and gets only what it
-    /// may read. Here a `deny` wins over every other line.
+    /// may read. Users without a password become credentials without a secret, for devices with certificates.
     Mosquitto {
         /// Tenant ID or slug.
         tenant: String,
@@ -65,26 +66,48 @@ enum Source {
         #[arg(
             long,
             value_name = "FILE",
-            required_unless_present = "dynamic_security"
+            required_unless_present_any = ["dynamic_security", "acl"]
         )]
         passwords: Option<PathBuf>,
-        /// `acl_file` in mosquitto's configuration. Without it, devices may do everything in the tenant.
-        #[arg(long, value_name = "FILE")]
+        /// `acl_file` in mosquitto's configuration.
+        #[arg(long, value_name = "FILE", conflicts_with = "given_rights")]
         acl: Option<PathBuf>,
         /// `plugin_opt_config_file` of the dynamic security plugin, with clients, groups and roles.
-        #[arg(long, value_name = "FILE", conflicts_with_all = ["passwords", "acl"])]
+        #[arg(long, value_name = "FILE", conflicts_with_all = ["passwords", "acl", "given_rights"])]
         dynamic_security: Option<PathBuf>,
+        /// The version that uses the files. Needed only for rules that 2.0 and 2.1 read differently.
+        #[arg(long, value_name = "VERSION")]
+        mosquitto_version: Option<mosquitto::Version>,
+        #[command(flatten)]
+        rights: RightsArgs,
     },
-    /// Import users of EMQX's built-in database: a CSV or JSON file with `user_id`, `password_hash` and `salt`, or with
-    /// `user_id` and `password`; or the file that `emqx_ctl data export` of EMQX 4 writes.
+    /// Import the users of EMQX, from its built-in database or from a table of PostgreSQL or MySQL.
+    ///
+    /// The file is CSV or JSON with `user_id` or `username`, and with `password_hash` and `salt` or with `password`. Or
+    /// it is what `emqx_ctl data export` of EMQX 4 writes. EMQX's rules are not imported, so give --policy or
+    /// --everything. Superusers may do everything in the tenant.
     Emqx {
         /// Tenant ID or slug.
         tenant: String,
         /// File to import.
         file: PathBuf,
         #[command(flatten)]
+        rights: RightsArgs,
+        #[command(flatten)]
         options: emqx::Options,
     },
+}
+
+// What users may do for whom the files do not say it.
+#[derive(Debug, clap::Args)]
+#[group(id = "given_rights", multiple = false)]
+struct RightsArgs {
+    /// Shared policy for users whose rights are not in the file.
+    #[arg(long, value_name = "NAME")]
+    policy: Option<String>,
+    /// Let users whose rights are not in the file do everything in the tenant.
+    #[arg(long)]
+    everything: bool,
 }
 
 /// The arguments of `tessera credential import`.
@@ -95,9 +118,8 @@ pub(crate) struct CredentialFileArgs {
     /// CSV with the columns `username` and `password` or `password_hash`, and optionally `policy`, `labels` and
     /// `label.NAME`. Or JSON: `{"credentials": [{"username": "…", "password_hash": "…"}]}`.
     file: PathBuf,
-    /// Shared policy for entries without one. Default: full access to the tenant.
-    #[arg(long, value_name = "NAME")]
-    policy: Option<String>,
+    #[command(flatten)]
+    rights: RightsArgs,
     /// Validate the file against the tenant's credentials, policies and limits without importing.
     #[arg(long)]
     dry_run: bool,
@@ -110,7 +132,7 @@ impl CredentialFileArgs {
         format: Format,
         wait: Wait,
     ) -> anyhow::Result<()> {
-        let file = credential_file::read(&read(&self.file)?, self.policy.as_deref());
+        let file = credential_file::read(&read(&self.file)?, &self.rights.given());
         let mut file = file.with_context(|| format!("reading {}", self.file.display()))?;
         for remark in &file.remarks {
             note(&remark.text);
@@ -118,23 +140,58 @@ impl CredentialFileArgs {
         let usernames = file.entries.iter().map(|one| &*one.credential.username);
         doubled_tenant::warn(Some(client), &self.tenant, usernames).await;
         let outcome = if self.dry_run {
-            format!(
-                "would be created: {}",
-                credentials::check(client, &self.tenant, &mut file).await?
-            )
+            let count = credentials::check(client, &self.tenant, &mut file).await;
+            count.map(|count| format!("would be created: {count}"))
         } else {
-            format!(
-                "created: {}",
-                credentials::create(client, &self.tenant, &mut file, wait).await?
-            )
+            let count = credentials::create(client, &self.tenant, &mut file, wait).await;
+            count.map(|count| format!("created: {count}"))
         };
-        credentials::print_result(&outcome, file.refusals, format)
+        credentials::print_result(outcome, file.refusals, format)
+    }
+}
+
+impl RightsArgs {
+    fn given(&self) -> Rights {
+        match &self.policy {
+            Some(name) => Rights::ExistingPolicy(name.clone()),
+            None if self.everything => Rights::Everything,
+            None => Rights::Unnamed,
+        }
+    }
+
+    /// `missing` says why users have no rights, and what to do.
+    fn complete(&self, found: &mut Found, missing: &str) -> anyhow::Result<()> {
+        let given = self.given();
+        ensure!(
+            !found.has_unread_rules || given != Rights::Everything,
+            "--everything would allow what the rules of the file deny: write a policy, and give --policy"
+        );
+        let devices = found.devices.iter_mut();
+        for device in devices.filter(|device| device.rights == Rights::Unnamed) {
+            ensure!(given != Rights::Unnamed, "{missing}");
+            device.rights = given.clone();
+        }
+        Ok(())
     }
 }
 
 impl ImportArgs {
     pub(crate) async fn run(self) -> anyhow::Result<()> {
         let (tenant, files, mut found) = self.source.read()?;
+        if let Err(error) = self.import(tenant, files, &mut found).await {
+            report::print_remarks(&found, files);
+            return Err(error);
+        }
+        report::print_result(&found, files, self.api.output, self.dry_run)
+    }
+
+    async fn import(
+        &self,
+        tenant: &str,
+        files: Files<'_>,
+        found: &mut Found,
+    ) -> anyhow::Result<()> {
+        self.source.complete(found)?;
         let client = (!self.dry_run).then(|| self.api.client()).transpose()?;
         let usernames = found.devices.iter().map(|one| one.username.as_str());
         doubled_tenant::warn(client.as_ref(), tenant, usernames).await;
@@ -142,58 +199,72 @@ impl ImportArgs {
             if files.acl.is_some() {
                 upload::filter_wide_subscriptions(&client, tenant).await?;
             }
-            upload::create_policies(&client, tenant, &mut found).await?;
-            upload::create_credentials(&client, tenant, &mut found).await?;
+            upload::create_policies(&client, tenant, found).await?;
+            upload::create_credentials(&client, tenant, found).await?;
         } else if files.acl.is_some() {
             note("the tenant would get the setting wide_subscriptions=filter");
         }
-        report::print_result(&found, files, self.api.output, self.dry_run)
+        Ok(())
     }
 }
 
 impl Source {
     /// The tenant, the files, and what is in them.
     fn read(&self) -> anyhow::Result<(&str, Files<'_>, Found)> {
-        match self {
+        let (tenant, users, acl, found) = match self {
             Self::Mosquitto {
                 tenant,
                 dynamic_security: Some(file),
+                mosquitto_version,
                 ..
             } => {
-                let found = mosquitto::dynamic_security::read(&read(file)?);
-                let found = found.with_context(|| format!("reading {}", file.display()))?;
-                let (users, acl) = (file.as_path(), Some(file.as_path()));
-                Ok((tenant, Files { users, acl }, found))
+                let found = mosquitto::dynamic_security::read(&read(file)?, *mosquitto_version);
+                (tenant, file.as_path(), Some(file.as_path()), found)
             }
             Self::Mosquitto {
                 tenant,
                 passwords,
                 acl,
-                dynamic_security: None,
+                mosquitto_version,
+                ..
             } => {
-                let passwords = passwords.as_deref().context("--passwords is missing")?;
-                let files = Files {
-                    users: passwords,
-                    acl: acl.as_deref(),
-                };
-                let (passwords, acl) = (read(passwords)?, files.acl.map(read).transpose()?);
-                Ok((tenant, files, mosquitto::read(&passwords, acl.as_deref())))
+                let (passwords, acl) = (passwords.as_deref(), acl.as_deref());
+                let users = passwords.or(acl).context("give --passwords or --acl")?;
+                let (logins, rules) =
+                    (passwords.map(read).transpose()?, acl.map(read).transpose()?);
+                let found =
+                    mosquitto::read(logins.as_deref(), rules.as_deref(), *mosquitto_version);
+                return Ok((tenant, Files { users, acl }, found?));
             }
             Self::Emqx {
                 tenant,
                 file,
                 options,
-            } => {
-                let found = emqx::read(&read(file)?, options);
-                let found = found.with_context(|| format!("reading {}", file.display()))?;
-                Ok((
-                    tenant,
-                    Files {
-                        users: file,
-                        acl: None,
-                    },
+                ..
+            } => (
+                tenant,
+                file.as_path(),
+                None,
+                emqx::read(&read(file)?, options),
+            ),
+        };
+        let found = found.with_context(|| format!("reading {}", users.display()))?;
+        Ok((tenant, Files { users, acl }, found))
+    }
+
+    /// Applies the options that say or check what the files do not.
+    fn complete(&self, found: &mut Found) -> anyhow::Result<()> {
+        match self {
+            Self::Mosquitto { rights, .. } => rights.complete(
+                found,
+                "a password file does not say what its users may do: give --acl, --policy or --everything",
+            ),
+            Self::Emqx { rights, options, .. } => {
+                options.test(found)?;
+                rights.complete(
                     found,
-                ))
+                    "EMQX's rules are not imported, so say what its users may do: give --policy or --everything",
+                )
             }
         }
     }

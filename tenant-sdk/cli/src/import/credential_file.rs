@@ -12,19 +12,13 @@ use tessera_domain::login::check_password_hash;
 use tessera_domain::text::{check_password, check_username};
 use tessera_domain::{Violation, policy};
 
-use super::found::{Location, Remark};
-use super::records::{self, Header, Record};
+use super::found::{Location, Remark, Rights};
+use super::records::{self, LABEL_PREFIX, Record, column_name};
 use super::text;
 
-const HEADER: Header = Header {
-    key: "username",
-    name_of: column_name,
-    example: "username,password",
-};
+const HEADER: &str = "username,password";
 /// The columns that are read, besides those of single labels.
 const COLUMNS: [&str; 5] = ["username", "password", "password_hash", "policy", "labels"];
-/// How the column of a single label begins.
-const LABEL_PREFIX: &str = "label.";
 /// What a spreadsheet saves for a text that it took for a formula.
 const FORMULA_ERRORS: [&str; 6] = ["#NAME?", "#VALUE!", "#REF!", "#N/A", "#DIV/0!", "#ERROR!"];
 
@@ -35,6 +29,8 @@ pub(super) struct CredentialFile {
     pub(super) refusals: Vec<Refusal>,
     /// About the whole file.
     pub(super) remarks: Vec<Remark>,
+    /// Whether it has a column for policies, or an entry with one.
+    has_policies: bool,
 }
 
 /// A credential to create.
@@ -54,8 +50,8 @@ pub(super) struct Refusal {
     pub(super) why: String,
 }
 
-/// Entries without a policy get the shared policy `default_policy`.
-pub(super) fn read(bytes: &[u8], default_policy: Option<&str>) -> anyhow::Result<CredentialFile> {
+/// Entries without a policy get the rights `given`.
+pub(super) fn read(bytes: &[u8], given: &Rights) -> anyhow::Result<CredentialFile> {
     let text = text::decode(bytes);
     let mut start = text.chars().filter(|character| !character.is_whitespace());
     let mut file = match (start.next(), start.next()) {
@@ -64,17 +60,37 @@ pub(super) fn read(bytes: &[u8], default_policy: Option<&str>) -> anyhow::Result
             from_json(serde_json::from_str::<CredentialImport>(undamaged(&text)?)?.credentials)
         }
         (Some('['), Some('{' | ']')) => from_json(serde_json::from_str(undamaged(&text)?)?),
-        _ => from_rows(&records::read_csv(&text, &HEADER)?)?,
+        _ => from_rows(&records::read_csv(&text, HEADER)?)?,
     };
-    for Entry { credential, .. } in &mut file.entries {
-        if credential.policy.is_none() && credential.policy_name.is_none() {
-            credential.policy_name = default_policy.map(str::to_owned);
-        }
+    file.has_policies |= file.entries.iter().any(Entry::names_rights);
+    for entry in file
+        .entries
+        .iter_mut()
+        .filter(|entry| !entry.names_rights())
+    {
+        entry.credential.everything = *given == Rights::Everything;
+        entry.credential.policy_name = given.policy_name().map(str::to_owned);
+    }
+    // Among entries with policies, one without is a slip, also in a tenant that has no shared policy yet.
+    if file.has_policies {
+        let forgotten = file.entries.extract_if(.., |entry| !entry.names_rights());
+        file.refusals
+            .extend(forgotten.map(|entry| entry.refusal_without_rights()));
     }
     Ok(file)
 }
 
 impl Entry {
+    pub(super) const fn names_rights(&self) -> bool {
+        let credential = &self.credential;
+        credential.policy.is_some() || credential.policy_name.is_some() || credential.everything
+    }
+
+    pub(super) fn refusal_without_rights(&self) -> Refusal {
+        let detail = "it names no policy: add one, or give --policy or --everything";
+        self.refusal("/policy", detail)
+    }
+
     /// Applies those rules of the server that do not depend on the tenant.
     pub(super) fn check(&self) -> Result<(), Violation> {
         let credential = &self.credential;
@@ -83,10 +99,11 @@ impl Entry {
             // Devices keep the passwords that they have, also short ones.
             Some(password) if is_short(password) => {}
             Some(password) => check_password("/password", password.expose())?,
-            None => drop(check_password_hash(
-                "/password_hash",
-                credential.password_hash.expose(),
-            )?),
+            None => {
+                if let Some(hash) = &credential.password_hash {
+                    check_password_hash("/password_hash", hash.expose())?;
+                }
+            }
         }
         if let Some(rules) = &credential.policy {
             if credential.policy_name.is_some() {
@@ -149,7 +166,10 @@ fn from_json(credentials: Vec<ImportedCredential>) -> CredentialFile {
 
 fn from_rows(rows: &[Record]) -> anyhow::Result<CredentialFile> {
     ensure!(!rows.is_empty(), "the file has no row below its header");
-    let mut file = CredentialFile::default();
+    let mut file = CredentialFile {
+        has_policies: rows.iter().any(|row| row.has_column("policy")),
+        ..CredentialFile::default()
+    };
     let mut first_rows = HashMap::new();
     for row in rows {
         let (location, username) = (row.location, row.get("username").unwrap_or_default());
@@ -192,9 +212,7 @@ fn from_rows(rows: &[Record]) -> anyhow::Result<CredentialFile> {
 }
 
 fn read_row(row: &Record) -> Result<Entry, String> {
-    if let Some(fault) = row.fault {
-        return Err(format!("the row {fault}"));
-    }
+    row.check().map_err(|fault| format!("the row {fault}"))?;
     for (column, text) in row.fields().filter(|(column, _)| is_read(column)) {
         if text.contains(char::REPLACEMENT_CHARACTER) {
             return Err(format!(
@@ -250,20 +268,6 @@ fn read_labels(row: &Record) -> Result<Labels, String> {
         }
     }
     Ok(labels)
-}
-
-fn column_name(heading: &str) -> String {
-    let lower = heading.to_ascii_lowercase();
-    if let Some(("label" | "labels", name)) = lower.split_once(['.', ':', ' ', '_']) {
-        return format!("{LABEL_PREFIX}{}", name.trim());
-    }
-    let name = records::column_name(heading);
-    match name.replace('_', "").as_str() {
-        "username" | "user" | "userid" => "username".to_owned(),
-        "passwordhash" => "password_hash".to_owned(),
-        "policyname" => "policy".to_owned(),
-        _ => name,
-    }
 }
 
 fn is_read(column: &str) -> bool {

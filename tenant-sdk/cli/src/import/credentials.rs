@@ -89,6 +89,8 @@ pub(super) async fn check(
             .is_some_and(is_unknown)
         {
             entry.refusal("/policy_name", "the tenant has no policy of this name")
+        } else if !entry.names_rights() && !policies.is_empty() {
+            entry.refusal_without_rights()
         } else if taken.insert(entry.credential.username.clone()) {
             continue;
         } else {
@@ -103,10 +105,13 @@ pub(super) async fn check(
 
 /// It is an error if an entry was refused. Programs rely on the JSON: pairs of a user name and a reason.
 pub(super) fn print_result(
-    outcome: &str,
+    outcome: anyhow::Result<String>,
     mut refusals: Vec<Refusal>,
     format: Format,
 ) -> anyhow::Result<()> {
+    if refusals.is_empty() && outcome.is_err() {
+        return outcome.map(drop);
+    }
     refusals.sort_by_key(|refusal| refusal.location);
     let count = refusals
         .chunk_by(|one, next| one.location == next.location)
@@ -130,7 +135,7 @@ pub(super) fn print_result(
         }
         table
     });
-    note(&format!("{outcome}, refused: {count}"));
+    note(&format!("{}, refused: {count}", outcome?));
     ensure!(count == 0, "the entries listed above were rejected");
     printed
 }
@@ -192,7 +197,7 @@ fn with_hashes(entries: &[Entry]) -> anyhow::Result<Vec<ImportedCredential>> {
 fn with_hash(entry: &Entry) -> anyhow::Result<ImportedCredential> {
     let mut credential = entry.credential.clone();
     if let Some(password) = &entry.password {
-        credential.password_hash = salted_hash(password.expose())?;
+        credential.password_hash = Some(salted_hash(password.expose())?);
     }
     Ok(credential)
 }

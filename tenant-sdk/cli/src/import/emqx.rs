@@ -1,4 +1,5 @@
-//! Reads the user files of EMQX's built-in database: CSV with a header line, JSON, or the export of version 4.
+//! Reads the users of EMQX: a table with a header line, JSON, or the export of version 4. None of these says what a user
+//! may do, unless it is a superuser.
 
 mod export;
 mod hash;
@@ -16,18 +17,14 @@ use tessera_login_methods::password::password_matches;
 use super::found::{
     Device, Found, Location, Password, Remark, Rights, read_username, without_repetitions,
 };
-use super::records::{self, Header, Record, listed, unknown_columns};
+use super::records::{self, Record, USERNAME, listed, unknown_columns};
 use super::text;
 use hash::HashingArgs;
 
-const HEADER: Header = Header {
-    key: "user_id",
-    name_of: records::column_name,
-    example: "user_id,password_hash,salt,is_superuser",
-};
+const HEADER: &str = "user_id,password_hash,salt,is_superuser";
 /// The columns that are read.
 const COLUMNS: [&str; 7] = [
-    "user_id",
+    USERNAME,
     "password",
     "password_hash",
     "salt",
@@ -43,9 +40,6 @@ const GZIP_MAGIC: [u8; 2] = [0x1f, 0x8b];
 #[derive(Debug, clap::Args)]
 #[group(id = "emqx")]
 pub(super) struct Options {
-    /// Shared policy for all but superusers. Default: full access to the tenant.
-    #[arg(long, value_name = "NAME")]
-    policy: Option<String>,
     /// Import only the users of this namespace; `global` is for those without one. Needed if the file has several.
     #[arg(long, value_name = "NAME")]
     namespace: Option<String>,
@@ -71,34 +65,34 @@ pub(super) fn read(bytes: &[u8], options: &Options) -> anyhow::Result<Found> {
         "it is compressed. A backup of EMQX 5 or 6 cannot be read: moving.md has a command that writes their users as JSON"
     );
     let text = text::decode(bytes);
-    let rights = options
-        .policy
-        .clone()
-        .map_or(Rights::Everything, Rights::ExistingPolicy);
     let mut found = match text.trim_start().chars().next() {
-        Some('{') => export::read(&text, &rights)?,
-        first => {
-            let records = if first == Some('[') {
-                records::read_json(&text)?
-            } else {
-                records::read_csv(&text, &HEADER)?
-            };
-            read_records(records, options, &rights)?
-        }
+        Some('{') => export::read(&text)?,
+        Some('[') => read_records(records::read_json(&text)?, options)?,
+        _ => read_records(records::read_csv(&text, HEADER)?, options)?,
     };
     found.devices = without_repetitions(found.devices, &mut found.remarks);
-    if let (Some(name), Some(password)) = (&options.test_user, &options.test_password) {
-        test_login(&found.devices, name, password)?;
-        found.has_untested_hashes = false;
-    }
     Ok(found)
 }
 
-fn read_records(
-    mut records: Vec<Record>,
-    options: &Options,
-    rights: &Rights,
-) -> anyhow::Result<Found> {
+impl Options {
+    /// Compares the known password with the file. Without one, it refuses passwords that may be hashes.
+    pub(super) fn test(&self, found: &mut Found) -> anyhow::Result<()> {
+        if let (Some(name), Some(password)) = (&self.test_user, &self.test_password) {
+            test_login(&found.devices, name, password)?;
+            found.has_untested_hashes = false;
+            return Ok(());
+        }
+        let looks_hashed = |device: &Device| matches!(&device.password, Password::Plain(text) if hash::looks_like_hash(text));
+        // Whoever has seen the table could log in with its hashes.
+        ensure!(
+            found.devices.is_empty() || !found.devices.iter().all(looks_hashed),
+            "each `password` looks like a hash: name the column `password_hash`, or show with --test-user that it is none"
+        );
+        Ok(())
+    }
+}
+
+fn read_records(mut records: Vec<Record>, options: &Options) -> anyhow::Result<Found> {
     ensure!(!records.is_empty(), "the file contains no users");
     let mut found = Found::default();
     found
@@ -109,14 +103,12 @@ fn read_records(
         options.namespace.as_deref(),
     )?);
     for record in &records {
-        match read_user(record, &options.hashing, rights) {
+        match read_user(record, &options.hashing) {
             Ok(device) => found.devices.push(device),
             Err(reason) => found.remarks.push(Remark::loss(record.location, reason)),
         }
     }
-    let mut hashes = records
-        .iter()
-        .filter_map(|record| record.get("password_hash"));
+    let mut hashes = records.iter().filter_map(hash_of);
     found.has_untested_hashes = hashes.any(|hash| !hash::is_bcrypt(hash));
     Ok(found)
 }
@@ -166,31 +158,28 @@ fn test_login(devices: &[Device], name: &str, password: &str) -> anyhow::Result<
     let matches = match &device.password {
         Password::Hash(hash) => password_matches(hash, password.as_bytes()),
         Password::Plain(plain) => plain == password,
+        Password::None => false,
     };
     ensure!(
         matches,
         "--test-password does not match the hash of {name:?}: compare --algorithm, --salt-position and --iterations \
-         with `password_hash_algorithm` in EMQX's configuration"
+         with `password_hash_algorithm` in EMQX's configuration. A column of hashes must have the name `password_hash`"
     );
     Ok(())
 }
 
-fn read_user(record: &Record, hashing: &HashingArgs, rights: &Rights) -> Result<Device, String> {
-    let name = record.get("user_id").ok_or("there is no `user_id`")?;
+fn read_user(record: &Record, hashing: &HashingArgs) -> Result<Device, String> {
+    let name = record
+        .get(USERNAME)
+        .ok_or("there is no `user_id` or `username`")?;
     let username = read_username(name)?;
-    if let Some(fault) = record.fault {
-        return Err(format!("{name:?} {fault}"));
-    }
+    record
+        .check()
+        .map_err(|fault| format!("{name:?} {fault}"))?;
     let password = read_password(record, hashing)
         .map_err(|error| format!("{name:?} cannot log in: {error}"))?;
-    let is_superuser = match record.get("is_superuser").map(str::to_ascii_lowercase) {
-        None => false,
-        Some(text) => match text.as_str() {
-            "true" | "1" => true,
-            "false" | "0" => false,
-            _ => return Err(format!("`is_superuser` of {name:?} must be true or false")),
-        },
-    };
+    let is_superuser = record.flag("is_superuser");
+    let is_superuser = is_superuser.map_err(|fault| format!("{name:?} {fault}"))? == Some(true);
     Ok(Device {
         location: record.location,
         username,
@@ -198,8 +187,18 @@ fn read_user(record: &Record, hashing: &HashingArgs, rights: &Rights) -> Result<
         rights: if is_superuser {
             Rights::Everything
         } else {
-            rights.clone()
+            Rights::Unnamed
         },
+    })
+}
+
+/// The tables of version 4 have their hashes in `password`, beside `salt`.
+fn hash_of(record: &Record) -> Option<&str> {
+    let is_salted = record.has_column("salt") && !record.has_column("password_hash");
+    record.get(if is_salted {
+        "password"
+    } else {
+        "password_hash"
     })
 }
 
@@ -210,7 +209,7 @@ fn read_password(record: &Record, hashing: &HashingArgs) -> Result<Password, Str
         )),
         text => Ok(text),
     };
-    let Some(hash) = record.get("password_hash") else {
+    let Some(hash) = hash_of(record) else {
         let plain = text("password")?.ok_or("there is neither `password_hash` nor `password`")?;
         return Ok(Password::Plain(plain.to_owned()));
     };

@@ -1,6 +1,6 @@
 //! What an import finds in the files of another broker.
 
-use std::collections::{BTreeSet, HashMap};
+use std::collections::{BTreeMap, BTreeSet, HashMap};
 use std::fmt;
 
 use tessera_tenancy::{Action, DeviceUsername, Effect, PasswordHash, Statement, Statements};
@@ -13,6 +13,10 @@ pub(super) struct Found {
     pub(super) remarks: Vec<Remark>,
     /// About the ACL file.
     pub(super) acl_remarks: Vec<Remark>,
+    /// What users may do whom the files do not name. Only a certificate authority can admit them. `None`: nothing.
+    pub(super) authority_policy: Option<Statements>,
+    /// Whether the file has rules that cannot be imported at all.
+    pub(super) has_unread_rules: bool,
     /// Whether only the options say how the passwords were hashed. If they are wrong, no device can log in.
     pub(super) has_untested_hashes: bool,
 }
@@ -29,6 +33,8 @@ pub(super) struct Device {
 /// What it may do with topics.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(super) enum Rights {
+    /// The files do not say it, so an option must.
+    Unnamed,
     /// Everything in its tenant.
     Everything,
     /// A policy of its own.
@@ -48,6 +54,8 @@ pub(super) enum Password {
     Hash(PasswordHash),
     /// Hashed before it is sent.
     Plain(String),
+    /// It proves its name in another way, as with a certificate.
+    None,
 }
 
 /// A location in an imported file. Lines and entries are counted from 1.
@@ -66,6 +74,61 @@ pub(super) struct Remark {
     pub(super) text: String,
     /// Whether something was not imported.
     pub(super) is_loss: bool,
+}
+
+/// What users may no longer do. Those who lose the same are named in one remark.
+#[derive(Debug, Default)]
+pub(super) struct UserLosses(BTreeMap<String, Losers>);
+
+#[derive(Debug)]
+struct Losers {
+    location: Location,
+    first: DeviceUsername,
+    others: usize,
+}
+
+impl Found {
+    pub(super) fn has_loss(&self) -> bool {
+        let mut remarks = self.remarks.iter().chain(&self.acl_remarks);
+        remarks.any(|remark| remark.is_loss)
+    }
+
+    pub(super) fn count_without_password(&self) -> usize {
+        let passwords = self.devices.iter().map(|device| &device.password);
+        passwords.filter(|one| **one == Password::None).count()
+    }
+}
+
+impl UserLosses {
+    pub(super) fn add<'a>(
+        &mut self,
+        location: Location,
+        username: &DeviceUsername,
+        losses: impl IntoIterator<Item = &'a String>,
+    ) {
+        for loss in losses {
+            if let Some(losers) = self.0.get_mut(loss) {
+                losers.others += 1;
+                continue;
+            }
+            let losers = Losers {
+                location,
+                first: username.clone(),
+                others: 0,
+            };
+            self.0.insert(loss.clone(), losers);
+        }
+    }
+
+    pub(super) fn into_remarks(self) -> impl Iterator<Item = Remark> {
+        self.0.into_iter().map(|(loss, losers)| {
+            let text = match (losers.first, losers.others) {
+                (first, 0) => format!("{first}: {loss}"),
+                (first, others) => format!("{first}, and {others} more like it: {loss}"),
+            };
+            Remark::loss(losers.location, text)
+        })
+    }
 }
 
 impl Remark {
@@ -100,7 +163,7 @@ impl fmt::Display for Location {
 impl Rights {
     pub(super) fn policy_name(&self) -> Option<&str> {
         match self {
-            Self::Everything | Self::Statements(_) => None,
+            Self::Unnamed | Self::Everything | Self::Statements(_) => None,
             Self::NewPolicy { name, .. } | Self::ExistingPolicy(name) => Some(name),
         }
     }
@@ -109,6 +172,7 @@ impl Rights {
 impl fmt::Display for Rights {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
+            Self::Unnamed => f.write_str("not known"),
             Self::Everything => f.write_str("everything"),
             Self::ExistingPolicy(name) => write!(f, "policy {name}"),
             Self::Statements(statements) | Self::NewPolicy { statements, .. } => {
@@ -125,12 +189,15 @@ fn statement_text(statement: &Statement) -> String {
         Effect::Allow => "allow",
         Effect::Deny => "deny",
     };
-    // An import finds rules about these two only.
-    let actions = match statement.actions.as_slice() {
-        [Action::Publish] => "publish",
-        [Action::Subscribe] => "subscribe",
-        _ => "publish and subscribe",
-    };
+    let actions = statement.actions.iter().map(|action| match action {
+        Action::Connect => "connect",
+        Action::Publish => "publish",
+        Action::PublishRetained => "publish_retained",
+        Action::Will => "will",
+        Action::Subscribe => "subscribe",
+        Action::SubscribeShared => "subscribe_shared",
+    });
+    let actions = Vec::from_iter(actions).join(" and ");
     format!("{effect} {actions} {}", statement.topics.join(" "))
 }
 
@@ -139,6 +206,7 @@ impl fmt::Debug for Password {
         match self {
             Self::Hash(hash) => hash.fmt(f),
             Self::Plain(_) => f.write_str("Plain(…)"),
+            Self::None => f.write_str("None"),
         }
     }
 }

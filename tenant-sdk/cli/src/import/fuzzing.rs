@@ -26,11 +26,8 @@ struct EmqxLine {
 }
 
 static EMQX_LINES: LazyLock<[EmqxLine; 2]> = LazyLock::new(|| {
-    [
-        "emqx",
-        "emqx --policy devices --namespace one --algorithm pbkdf2-sha256",
-    ]
-    .map(|line| EmqxLine::parse_from(line.split(' ')))
+    ["emqx", "emqx --namespace one --algorithm pbkdf2-sha256"]
+        .map(|line| EmqxLine::parse_from(line.split(' ')))
 });
 
 /// The input is the kind of a file, and the file. Returns whether all of it is imported.
@@ -38,7 +35,7 @@ pub(crate) fn check(input: &[u8]) -> bool {
     let Some((&kind, file)) = input.split_first() else {
         return false;
     };
-    if let Ok(found) = mosquitto::dynamic_security::read(file) {
+    if let Ok(found) = mosquitto::dynamic_security::read(file, None) {
         check_devices(&found.devices);
     }
     let found = read(kind, file);
@@ -66,19 +63,16 @@ pub(crate) fn check(input: &[u8]) -> bool {
             .iter()
             .for_each(|device| check_line(&text, device)),
     }
-    !found
-        .remarks
-        .iter()
-        .chain(&found.acl_remarks)
-        .any(|remark| remark.is_loss)
+    !found.has_loss()
 }
 
 fn read(kind: u8, file: &[u8]) -> Option<Found> {
     match kind % 4 {
-        0 => Some(mosquitto::read(file, None)),
+        0 => mosquitto::read(Some(file), None, None).ok(),
         1 => {
             let passwords = USERS.map(|user| format!("{user}:{HASH}\n")).concat();
-            Some(mosquitto::read(passwords.as_bytes(), Some(file)))
+            let version = Some(mosquitto::Version::V2_0);
+            mosquitto::read(Some(passwords.as_bytes()), Some(file), version).ok()
         }
         kind => emqx::read(file, &EMQX_LINES[usize::from(kind - 2)].options).ok(),
     }
@@ -95,6 +89,7 @@ fn check_devices(devices: &[Device]) {
         match &device.password {
             Password::Hash(hash) => check_hash(hash).unwrap(),
             Password::Plain(plain) => assert!(!plain.is_empty()),
+            Password::None => {}
         }
     }
 }
@@ -153,8 +148,8 @@ type Rules<'a> = [Vec<(&'a str, String)>; 2];
 
 fn rules_of<'a>(acl: &'a str, user: &str) -> Rules<'a> {
     let split = |line: &'a str| {
-        line.split_once(char::is_whitespace)
-            .map(|(word, rest)| (word, rest.trim_start()))
+        line.split_once(' ')
+            .map(|(word, rest)| (word, rest.trim_ascii_start()))
     };
     let (mut topics, mut patterns, mut is_own) = (Vec::new(), Vec::new(), false);
     for (keyword, rest) in text::lines(acl).filter_map(|(_, line)| split(line)) {
@@ -214,7 +209,7 @@ pub(crate) fn seeds() -> Vec<Vec<u8>> {
     let files = [
         (0, passwords),
         (1, "user alice\ntopic #\ntopic deny a/+/secret\ntopic read $SYS/#\nuser a/b\ntopic write b/#\n".into()),
-        (1, "pattern readwrite +/#\npattern deny %u/%c/x\npattern read dev-%u/+\npattern deny x/y-%c/#\n".into()),
+        (1, "pattern readwrite +/#\npattern deny %u/%c/x\npattern read dev-%u/+\npattern deny x/y/#\n".into()),
         (2, format!("user_id,password_hash,salt,is_superuser\na,{digits},salt,true\nb,{bcrypt},,false\n")),
         (2, "Users\nuser_id;password\nalice;secret\nbob;other\n".into()),
         (2, r#"{"auth_mnesia":[{"login":"a","type":"username","password":"/wCcITNhZjQ1ODU3NGU2Y2UyMDNkZjZhODQyNGE5ZDNkM2U3"}]}"#.into()),

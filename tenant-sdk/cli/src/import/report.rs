@@ -6,6 +6,7 @@ use anyhow::bail;
 use serde::Serialize;
 
 use super::found::{Device, Found, Password, Remark};
+use super::sharing::name_of;
 use crate::output::{Format, Table, note, print};
 
 /// Remarks that are printed for people. JSON has them all.
@@ -23,6 +24,9 @@ pub(super) struct Files<'a> {
 struct Report {
     credentials: Vec<Credential>,
     remarks: Vec<FileRemark>,
+    /// The shared policy for a certificate authority.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    authority_policy: Option<String>,
 }
 
 #[derive(Debug, Serialize)]
@@ -51,28 +55,15 @@ pub(super) fn print_result(
     format: Format,
     is_dry_run: bool,
 ) -> anyhow::Result<()> {
-    let mut remarks = remarks_of(files.users, &found.remarks);
-    if let Some(acl) = files.acl {
-        remarks.extend(remarks_of(acl, &found.acl_remarks));
-    }
-    let credentials = found.devices.iter().map(Credential::new).collect();
     let report = Report {
-        credentials,
-        remarks,
+        credentials: found.devices.iter().map(Credential::new).collect(),
+        remarks: all_remarks(found, files),
+        authority_policy: found.authority_policy.as_ref().map(name_of),
     };
     // A closed pipe is no error, and must not hide that something was left out.
     let printed = print(format, &report, || report.table());
-    for remark in report.remarks.iter().take(REMARKS_SHOWN_MAX) {
-        note(&format!(
-            "{}, {}: {}",
-            remark.file, remark.location, remark.text
-        ));
-    }
-    if let more @ 1.. = report.remarks.len().saturating_sub(REMARKS_SHOWN_MAX) {
-        note(&format!(
-            "{more} more remarks: see them with `--output json`"
-        ));
-    }
+    note_remarks(&report.remarks);
+    advise_on_certificates(found);
     if found.has_untested_hashes {
         note(
             "the file does not say how its passwords were hashed: check --algorithm with --test-user and --test-password",
@@ -88,6 +79,53 @@ pub(super) fn print_result(
         0 => printed,
         losses => bail!("left out: {losses}, as listed above"),
     }
+}
+
+/// For an import that ends with an error, whose cause they may name.
+pub(super) fn print_remarks(found: &Found, files: Files<'_>) {
+    note_remarks(&all_remarks(found, files));
+}
+
+fn note_remarks(remarks: &[FileRemark]) {
+    for remark in remarks.iter().take(REMARKS_SHOWN_MAX) {
+        note(&format!(
+            "{}, {}: {}",
+            remark.file, remark.location, remark.text
+        ));
+    }
+    if let more @ 1.. = remarks.len().saturating_sub(REMARKS_SHOWN_MAX) {
+        note(&format!(
+            "{more} more remarks: see them with `--output json`"
+        ));
+    }
+}
+
+/// An authority also admits names without a credential, and its policy decides what they may do.
+fn advise_on_certificates(found: &Found) {
+    let count = found.count_without_password();
+    if count > 0 {
+        note(&format!(
+            "credentials without a password: {count}. Their devices log in with a certificate of that name"
+        ));
+    }
+    if let Some(statements) = &found.authority_policy {
+        note(&format!(
+            "the `pattern` lines are the policy {0}. For devices with certificates, use `tessera certificate-authority set --policy {0}`",
+            name_of(statements)
+        ));
+    } else if count > 0 {
+        note(
+            "other names may do nothing, so use `tessera certificate-authority set --deny 'publish=#' --deny 'subscribe=#'`",
+        );
+    }
+}
+
+fn all_remarks(found: &Found, files: Files<'_>) -> Vec<FileRemark> {
+    let mut remarks = remarks_of(files.users, &found.remarks);
+    if let Some(acl) = files.acl {
+        remarks.extend(remarks_of(acl, &found.acl_remarks));
+    }
+    remarks
 }
 
 /// In the order of the file.
@@ -123,6 +161,7 @@ impl Credential {
         let method = match &device.password {
             Password::Hash(hash) => hash.as_str().split('$').nth(1).unwrap_or_default(),
             Password::Plain(_) => "argon2id",
+            Password::None => "none",
         };
         Self {
             username: device.username.to_string(),

@@ -33,7 +33,7 @@ pub(super) fn share_equal_policies(devices: &mut [Device]) {
 }
 
 /// The name follows from the rules, so that a further import finds the policy again.
-fn name_of(statements: &Statements) -> String {
+pub(super) fn name_of(statements: &Statements) -> String {
     // Serialising cannot fail: statements hold texts and words.
     let json = serde_json::to_vec(statements).unwrap_or_default();
     format!("imported-{:.16}", Checksum::of(&json).to_string())

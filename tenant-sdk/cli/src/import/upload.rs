@@ -2,7 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use anyhow::Context as _;
+use anyhow::{Context as _, bail};
 use tessera_api_types::{
     CredentialImport, ErrorCode, ImportResult, ImportedCredential, PolicyPut, PolicyRule,
     PolicyRules, Secret, TenantChange,
@@ -12,6 +12,7 @@ use tessera_sdk::rest::{Client, Wait};
 use tessera_tenancy::Statements;
 
 use super::found::{Device, Found, Location, Password, Remark, Rights};
+use super::sharing::name_of;
 use crate::output::note;
 
 /// Credentials of one request: as many as the server takes.
@@ -33,6 +34,19 @@ pub(super) async fn create_policies(
     tenant: &str,
     found: &mut Found,
 ) -> anyhow::Result<()> {
+    if let Some(statements) = &found.authority_policy {
+        let name = name_of(statements);
+        let ensured = ensure_policy(client, tenant, &name, statements).await;
+        if let Err(reason) = ensured.with_context(|| format!("creating the policy {name}"))? {
+            let text = format!("the `pattern` lines cannot become the policy {name}: {reason}");
+            found.acl_remarks.push(Remark {
+                location: Location::WholeFile,
+                text,
+                is_loss: found.devices.is_empty() || found.count_without_password() > 0,
+            });
+            found.authority_policy = None;
+        }
+    }
     let mut policies = BTreeMap::new();
     for device in &found.devices {
         if let Rights::NewPolicy { name, statements } = &device.rights {
@@ -124,19 +138,23 @@ pub(super) async fn create_credentials(
             note(&format!("{} of {count} …", created.len()));
         }
     }
-    created.sort_unstable_by_key(|device| device.location);
+    created.sort_by_key(|device| device.location);
     found.devices = created;
     Ok(())
 }
 
 fn credential(device: &Device) -> anyhow::Result<ImportedCredential> {
-    let hash = match &device.password {
-        Password::Hash(hash) => Secret::new(hash.as_str().to_owned()),
-        Password::Plain(password) => salted_hash(password)?,
+    let name = device.username.as_str();
+    let mut credential = match &device.password {
+        Password::Hash(hash) => {
+            ImportedCredential::new(name, Secret::new(hash.as_str().to_owned()))
+        }
+        Password::Plain(password) => ImportedCredential::new(name, salted_hash(password)?),
+        Password::None => ImportedCredential::without_secret(name),
     };
-    let mut credential = ImportedCredential::new(device.username.as_str(), hash);
     match &device.rights {
-        Rights::Everything => {}
+        Rights::Unnamed => bail!("the rights of {name:?} are not known"),
+        Rights::Everything => credential.everything = true,
         Rights::Statements(statements) => {
             credential.policy = Some(PolicyRules {
                 statements: rules_of(statements),

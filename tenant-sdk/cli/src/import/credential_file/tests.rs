@@ -22,7 +22,7 @@ fn a_sheet_reads_the_same_however_it_was_saved() {
         .iter()
         .flat_map(|separator| encodings(&sheet.replace('~', separator)))
     {
-        let file = read(&saved, Some("others")).unwrap();
+        let file = read(&saved, &Rights::ExistingPolicy("others".into())).unwrap();
         assert!(file.refusals.is_empty(), "{file:?}");
         let found = file.entries.iter().map(|entry| {
             let ImportedCredential {
@@ -56,7 +56,9 @@ fn json_is_read_with_a_byte_order_mark() {
         .flat_map(|json| encodings(&json.to_string()))
     {
         assert_eq!(
-            read(&saved, None).unwrap().entries[0].credential.username,
+            read(&saved, &Rights::Unnamed).unwrap().entries[0]
+                .credential
+                .username,
             "Küche"
         );
     }
@@ -84,7 +86,7 @@ fn a_wrong_row_is_refused_with_its_line_and_without_its_password() {
         ("a,\"top\"-secret", "beside the quotation marks"),
     ] {
         let text = format!("username,password,password_hash,labels\ngood,,{HASH}\n{row}\n");
-        let file = read(text.as_bytes(), None).unwrap();
+        let file = read(text.as_bytes(), &Rights::Unnamed).unwrap();
         assert_eq!((file.entries.len(), file.refusals.len()), (1, 1), "{row}");
         let refusal = &file.refusals[0];
         assert_eq!(refusal.location, Location::Line(3));
@@ -96,13 +98,53 @@ fn a_wrong_row_is_refused_with_its_line_and_without_its_password() {
 }
 
 #[test]
+fn an_entry_without_a_policy_among_others_gets_only_what_an_option_gives() {
+    let list = json!([
+        {"username": "a", "password_hash": HASH, "policy_name": "device"},
+        {"username": "b", "password_hash": HASH},
+    ]);
+    for text in [
+        "username,password,policy\na,one,device\nb,two,\n",
+        "username\tpassword\tpolicy\na\tone\tdevice\nb\ttwo\tNULL\n",
+        "username,password,policy\nb,two,\n",
+        &list.to_string(),
+    ] {
+        let file = read(text.as_bytes(), &Rights::Unnamed).unwrap();
+        assert!(
+            file.entries
+                .iter()
+                .all(|one| one.credential.username == "a")
+        );
+        assert!(file.refusals[0].why.contains("--policy or --everything"));
+        for entry in read(text.as_bytes(), &Rights::Everything).unwrap().entries {
+            assert_eq!(
+                entry.credential.everything,
+                entry.credential.username == "b"
+            );
+        }
+    }
+}
+
+#[test]
+fn a_user_that_is_switched_off_or_has_no_password_is_not_let_in() {
+    let text = "user_id,password,Is Active\na,one,t\nb,two,f\nc,three,\nd,NULL,yes\ne,\\N,1\n";
+    let file = read(text.as_bytes(), &Rights::Unnamed).unwrap();
+    assert_eq!((file.entries.len(), file.refusals.len()), (1, 4));
+    assert!(
+        file.refusals[0]
+            .why
+            .contains("switched off by the column `active`")
+    );
+}
+
+#[test]
 fn short_passwords_and_what_is_not_read_are_told() {
-    let file = read(b"username,password,disabled\na,b,yes", None).unwrap();
+    let file = read(b"username,password,room\na,b,7", &Rights::Unnamed).unwrap();
     assert_eq!(
         (password_of(&file.entries[0]), file.remarks.len()),
         ("b", 2)
     );
-    for (remark, says) in file.remarks.iter().zip(["disabled", "short"]) {
+    for (remark, says) in file.remarks.iter().zip(["room", "short"]) {
         assert!(remark.text.contains(says), "{remark:?}");
     }
 }
@@ -110,7 +152,7 @@ fn short_passwords_and_what_is_not_read_are_told() {
 #[test]
 fn of_a_sheet_in_windows_1252_only_the_rows_in_ascii_are_read() {
     let sheet = b"username;password\r\npump;a\r\nK\xfcche;b\r\nfan;5\x80\r\n";
-    let file = read(sheet, None).unwrap();
+    let file = read(sheet, &Rights::Unnamed).unwrap();
     assert_eq!((file.entries.len(), file.refusals.len()), (1, 2));
     for refusal in &file.refusals {
         assert!(
@@ -119,13 +161,13 @@ fn of_a_sheet_in_windows_1252_only_the_rows_in_ascii_are_read() {
         );
     }
     let json = b"[{\"username\": \"K\xfcche\"}]";
-    let error = read(json, None).unwrap_err().to_string();
+    let error = read(json, &Rights::Unnamed).unwrap_err().to_string();
     assert!(error.contains("save the file as UTF-8"), "{error}");
 }
 
 #[test]
 fn one_damaged_line_does_not_change_the_encoding_of_the_others() {
-    let file = read(b"username,password\na,\xc3\xa4\nb,\xe4", None).unwrap();
+    let file = read(b"username,password\na,\xc3\xa4\nb,\xe4", &Rights::Unnamed).unwrap();
     assert_eq!(password_of(&file.entries[0]), "ä");
     assert!(file.refusals[0].why.contains("not in UTF-8"));
 }
@@ -134,12 +176,16 @@ fn one_damaged_line_does_not_change_the_encoding_of_the_others() {
 fn a_file_that_cannot_be_understood_is_refused_whole() {
     for (text, says) in [
         ("a,secret", "`username,password`"),
+        ("name,password\na,b", "line 1 has no column `username`"),
+        ("Pumps\nuser;pin\na;b", "line 2 has no column `password`"),
         ("username,password\n", "no row"),
         ("user,username,password\na,b,c", "two columns"),
         ("// pumps\n{\"credentials\": []}", "line 1 column 1"),
         ("PK\x03\x04", "as CSV"),
     ] {
-        let error = read(text.as_bytes(), None).unwrap_err().to_string();
+        let error = read(text.as_bytes(), &Rights::Unnamed)
+            .unwrap_err()
+            .to_string();
         assert!(error.contains(says), "{error}");
     }
 }

@@ -1,11 +1,14 @@
 //! The file that `emqx_ctl data export` of version 4 writes. Its list `users` has the logins of the dashboard, not those
 //! of devices.
 
+use std::collections::HashSet;
+
 use anyhow::{Context as _, ensure};
 use base64::Engine as _;
 use base64::prelude::BASE64_STANDARD;
 use serde::Deserialize;
 use serde::de::IgnoredAny;
+use serde_json::Value;
 use tessera_tenancy::PasswordHash;
 
 use super::super::found::{Device, Found, Location, Password, Remark, Rights, read_username};
@@ -23,7 +26,8 @@ struct Export {
     /// Before version 4.3.
     auth_clientid: Vec<Login>,
     acl_mnesia: Vec<IgnoredAny>,
-    blacklist: Vec<IgnoredAny>,
+    /// Such as `{"who": {"username": "a"}}`.
+    blacklist: Vec<Value>,
 }
 
 #[derive(Default, Deserialize)]
@@ -37,7 +41,7 @@ struct Login {
     password: String,
 }
 
-pub(super) fn read(text: &str, rights: &Rights) -> anyhow::Result<Found> {
+pub(super) fn read(text: &str) -> anyhow::Result<Found> {
     const EXPECTED: &str = "expected a list of objects, `[{\"user_id\": …}, …]`, or an export of EMQX 4 with users in \
         `auth_mnesia`. The REST API of EMQX 5 and 6 shows no hashes: moving.md has a command that writes them";
     let export: Export = serde_json::from_str(text).context(EXPECTED)?;
@@ -47,42 +51,38 @@ pub(super) fn read(text: &str, rights: &Rights) -> anyhow::Result<Found> {
         &export.auth_clientid,
     ];
     ensure!(logins.iter().any(|list| !list.is_empty()), EXPECTED);
+    let banned = export.blacklist.iter();
+    let banned = HashSet::from_iter(banned.filter_map(|ban| ban["who"]["username"].as_str()));
     let mut found = Found::default();
     for (login, number) in logins.into_iter().flatten().zip(1..) {
         let location = Location::Entry(number);
-        match login.device(location, rights) {
+        match login.device(location, &banned) {
             Ok(device) => found.devices.push(device),
             Err(reason) => found.remarks.push(Remark::loss(location, reason)),
         }
     }
     if !export.acl_mnesia.is_empty() {
-        let text = "the rules in `acl_mnesia` are not imported";
-        found.remarks.push(match rights.policy_name() {
-            Some(name) => Remark::note(
-                Location::WholeFile,
-                format!("{text}: the policy {name} replaces them"),
-            ),
-            None => Remark::loss(
-                Location::WholeFile,
-                format!("{text}: without --policy, devices may do everything"),
-            ),
-        });
+        found.has_unread_rules = true;
+        let text = "the rules in `acl_mnesia` are not imported: --policy replaces them";
+        found.remarks.push(Remark::loss(Location::WholeFile, text));
     }
-    if !export.blacklist.is_empty() {
-        let text =
-            "the bans in `blacklist` are not imported: delete the credentials of banned users";
-        found.remarks.push(Remark::note(Location::WholeFile, text));
+    if (export.blacklist.iter()).any(|ban| !ban["who"]["username"].is_string()) {
+        let text = "the bans of client IDs and addresses in `blacklist` are not imported: set them with `tessera ban set`";
+        found.remarks.push(Remark::loss(Location::WholeFile, text));
     }
     Ok(found)
 }
 
 impl Login {
-    fn device(&self, location: Location, rights: &Rights) -> Result<Device, String> {
+    fn device(&self, location: Location, banned: &HashSet<&str>) -> Result<Device, String> {
         let name = self.clientid.as_ref().unwrap_or(&self.login);
         if self.clientid.is_some() || self.r#type.as_deref() == Some("clientid") {
             return Err(format!(
                 "{name:?} logs in by its client ID, and Tessera needs a username"
             ));
+        }
+        if banned.contains(name.as_str()) {
+            return Err(format!("{name:?} is banned, and is left out"));
         }
         let username = read_username(name)?;
         let hash = read_hash(&self.password).ok_or_else(|| {
@@ -92,7 +92,7 @@ impl Login {
             location,
             username,
             password: Password::Hash(hash),
-            rights: rights.clone(),
+            rights: Rights::Unnamed,
         })
     }
 }

@@ -50,6 +50,11 @@ pub(super) fn is_bcrypt(hash: &str) -> bool {
     hash.trim_start().starts_with("$2")
 }
 
+pub(super) fn looks_like_hash(text: &str) -> bool {
+    let is_digest = HashingArgs::of_version_4(text.len()).is_some() && decode_hex(text).is_some();
+    is_digest || (is_bcrypt(text) && text.len() == 60)
+}
+
 impl HashingArgs {
     /// How version 4 has made a hash of so many hexadecimal digits. It knows only digests, with the salt in front.
     pub(super) const fn of_version_4(digits: usize) -> Option<Self> {

@@ -16,11 +16,13 @@ struct Line {
 
 fn try_read(text: &str, options: &str) -> anyhow::Result<Found> {
     let line = Line::parse_from(format!("x {options}").split_whitespace());
-    super::read(text.as_bytes(), &line.options)
+    let mut found = super::read(text.as_bytes(), &line.options)?;
+    line.options.test(&mut found)?;
+    Ok(found)
 }
 
 fn read(text: &str, options: &str) -> (Vec<Device>, Vec<Remark>) {
-    let found = try_read(text, &format!("--policy devices {options}")).unwrap();
+    let found = try_read(text, options).unwrap();
     (found.devices, found.remarks)
 }
 
@@ -32,6 +34,7 @@ fn matches(device: &Device, password: &str) -> bool {
     match &device.password {
         Password::Hash(hash) => password_matches(hash, password.as_bytes()),
         Password::Plain(plain) => plain == password,
+        Password::None => false,
     }
 }
 
@@ -95,6 +98,47 @@ fn files_of_spreadsheets_are_read() {
         assert_eq!(found, [("a", Location::Line(4)), ("b", Location::Line(6))]);
         assert!(matches(&devices[1], "secret"));
     }
+}
+
+#[test]
+fn tables_are_read_as_psql_and_mysql_write_them() {
+    let tables = [
+        "username,password_hash,salt,is_superuser,created\na,HASH,SALT,f,\nb,HASH,SALT,t,\n",
+        "username|password_hash|salt|is_superuser\na|HASH|SALT|f\nb|HASH|SALT|t\n(2 rows)\n",
+        " username | password_hash | salt | is_superuser \n----------+------+----+---\n a | HASH | SALT | \n b | HASH | SALT | t\n(2 Zeilen)\n\n",
+        "username\tpassword_hash\tsalt\tis_superuser\na\tHASH\tSALT\t\\N\nb\tHASH\tSALT\tt\n",
+        "username\tpassword\tsalt\tis_superuser\na\tHASH\tSALT\tNULL\nb\tHASH\tSALT\t1\n",
+        "+--+--+\n| username | password_hash | salt | superuser |\n+--+--+\n| a | HASH | SALT | no |\n| b | HASH | SALT | Yes |\n+--+--+\n2 rows in set (0.00 sec)\n",
+    ];
+    for table in tables {
+        let (devices, remarks) = read(&table.replace("HASH", SUFFIX).replace("SALT", SALT), "");
+        assert_eq!(remarks, [], "{table}");
+        let found = devices
+            .iter()
+            .map(|one| (one.username.as_str(), &one.rights));
+        let expected = [("a", &Rights::Unnamed), ("b", &Rights::Everything)];
+        assert_eq!(Vec::from_iter(found), expected, "{table}");
+        assert!(devices.iter().all(|one| matches(one, "secret")), "{table}");
+    }
+    let (devices, remarks) = read("username\tpassword\na\tNULL\nb\tx\\\\y\n", "");
+    assert!(devices.is_empty() && remarks[1].text.contains("one backslash or two"));
+}
+
+#[test]
+fn a_hash_does_not_become_the_password() {
+    let text = format!("username,password\na,{SUFFIX}\n");
+    assert!(refusal(&text, "").contains("name the column `password_hash`"));
+    let (devices, _) = read(&text, &format!("--test-user a --test-password {SUFFIX}"));
+    assert!(matches(&devices[0], SUFFIX));
+}
+
+#[test]
+fn a_banned_user_of_version_4_is_left_out() {
+    let text = r#"{"blacklist": [{"who": {"username": "a"}}, {"who": {"peerhost": "192.0.2.1"}}],
+        "auth_mnesia": [{"login": "a", "password": "e5e9fa1ba31ecd1ae84f75caaa474f3a663f05f4"}]}"#;
+    let (devices, remarks) = read(text, "");
+    assert_eq!((devices.len(), remarks.len()), (0, 2));
+    assert!(remarks.iter().all(|remark| remark.is_loss));
 }
 
 #[test]
@@ -187,9 +231,9 @@ fn namespaces_are_not_mixed_in_one_tenant() {
 
 #[test]
 fn no_column_is_passed_over_in_silence() {
-    let (devices, remarks) = read("user_id,password,namespace,disabled\na,one,east,true\n", "");
+    let (devices, remarks) = read("user_id,password,namespace,room\na,one,east,7\n", "");
     assert_eq!((devices.len(), remarks.len()), (1, 2));
-    assert!(remarks[0].text.contains("disabled") && remarks[1].text.contains("east"));
+    assert!(remarks[0].text.contains("room") && remarks[1].text.contains("east"));
 }
 
 #[test]
@@ -218,7 +262,11 @@ fn the_export_of_version_4_is_read() {
             .iter()
             .all(|one| matches(one, "secret") && !matches(one, "other"))
     );
-    let expected = ["is not an md5", "by its client ID", "without --policy"];
+    let expected = [
+        "is not an md5",
+        "by its client ID",
+        "--policy replaces them",
+    ];
     assert_eq!(found.remarks.len(), expected.len(), "{:?}", found.remarks);
     for (remark, says) in found.remarks.iter().zip(expected) {
         assert!(remark.is_loss && remark.text.contains(says), "{remark:?}");

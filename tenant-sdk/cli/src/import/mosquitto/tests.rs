@@ -9,21 +9,24 @@ const BOB: &str = "bob:$6$l5EBJDkY/NR0Zjdu$+jLDLVk8Tu/GzKW0v92C9DwFPq31gEuffDoKJ
 const CAROL: &str = "carol:$argon2id$v=19$m=64,t=1,p=4$c2FsdHNhbHQ$cIWivas3DgHe/rG6Ssaqhw";
 
 fn passwords(text: &str) -> (Vec<Device>, Vec<Remark>) {
-    let mut remarks = Vec::new();
-    let devices = read_passwords(text, &mut remarks);
-    (devices, remarks)
+    let found = read_passwords(text);
+    (found.devices, found.remarks)
 }
 
 fn acl(text: &str) -> (Acl, Vec<Remark>) {
     let mut remarks = Vec::new();
-    let acl = Acl::read(text, &mut remarks);
+    let acl = Acl::read(text, Version::V2_0, &mut remarks);
     (acl, remarks)
+}
+
+fn read_both(passwords: &[u8], acl: &[u8]) -> Found {
+    read(Some(passwords), Some(acl), None).unwrap()
 }
 
 /// What a user of an ACL file may do: `p` or `s` for each topic, as far as it is allowed.
 fn allowed(text: &str, username: &str, topics: &[&str]) -> Vec<String> {
+    let statements = acl(text).0.policy(Some(username), &mut Losses::new());
     let username = username.parse().unwrap();
-    let statements = acl(text).0.policy(&username, &mut Vec::new());
     let policy = Policy::Statements(statements);
     let allows =
         |action, topic: &str| policy.allows(action, &username, b"client", topic.as_bytes());
@@ -55,7 +58,7 @@ fn hashes_of_every_version_still_match_their_passwords() {
     assert_eq!(devices.len(), expected.len());
     for (device, (username, password)) in devices.iter().zip(expected) {
         assert_eq!(device.username.as_str(), username);
-        assert_eq!(device.rights, Rights::Everything);
+        assert_eq!(device.rights, Rights::Unnamed);
         let Password::Hash(hash) = &device.password else {
             panic!("{device:?}")
         };
@@ -172,7 +175,7 @@ topic read \u{fffd}";
         .collect();
     let expected = [
         (2, true),
-        (4, false),
+        (4, true),
         (5, true),
         (6, true),
         (7, true),
@@ -195,37 +198,80 @@ topic read \u{fffd}";
 
 #[test]
 fn a_denial_that_no_policy_can_hold_denies_everything() {
-    let text = "user alice\ntopic a\ntopic readwrite $x/#\ntopic deny $x{y}/z";
-    let (acl, _) = acl(text);
-    let mut remarks = Vec::new();
-    let policy = acl.policy(&"alice".parse().unwrap(), &mut remarks);
-    assert_eq!(policy.as_slice(), []);
-    assert!(remarks[0].text.contains("may use no topic"), "{remarks:?}");
+    let (acl, remarks) = acl("user alice\ntopic a\ntopic readwrite $x/#\ntopic deny $x{y}/z");
+    assert_eq!(acl.policy(Some("alice"), &mut Losses::new()).as_slice(), []);
+    assert!(
+        remarks[0].is_loss && remarks[0].text.contains("left out too"),
+        "{remarks:?}"
+    );
 }
 
 #[test]
 fn rules_beyond_the_size_of_a_policy_are_named() {
     let lines = (0..300).map(|number| format!("topic read some/longer/topic/{number}\n"));
+    let lines = String::from_iter(lines);
     let (acl, _) = acl(&format!(
-        "user alice\n{}topic deny secret",
-        lines.collect::<String>()
+        "user alice\n{lines}topic deny some/longer/topic/1"
     ));
-    let mut remarks = Vec::new();
+    let mut losses = Losses::new();
+    let policy = Policy::Statements(acl.policy(Some("alice"), &mut losses));
     let username = "alice".parse().unwrap();
-    let policy = Policy::Statements(acl.policy(&username, &mut remarks));
     let allows = |topic: &[u8]| policy.allows(Action::Subscribe, &username, b"c", topic);
-    assert!(allows(b"some/longer/topic/0") && !allows(b"secret"));
+    assert!(allows(b"some/longer/topic/0") && !allows(b"some/longer/topic/1"));
     assert!(!allows(b"some/longer/topic/299"));
-    assert!(remarks.len() > 200 && remarks.iter().all(|remark| remark.is_loss));
+    let losses = Vec::from_iter(losses);
+    assert!(losses[0].contains("has no room") && losses[1].contains("first 128 rules"));
 }
 
 #[test]
-fn users_without_a_login_are_named() {
-    let (acl, _) = acl("user alice\ntopic a\nuser bob\ntopic b");
-    let mut remarks = Vec::new();
-    acl.check_users(&["alice"].into(), &mut remarks);
-    assert_eq!(remarks.len(), 1);
-    assert_eq!(remarks[0].location, Location::Line(3));
+fn a_mistyped_line_gives_nobody_more() {
+    let text = "user alice\ntopic read\ttab\nUser bob\ntopic of-bob\nuser alice\u{a0}\ntopic other";
+    let topics = ["tab", "of-bob", "other"];
+    assert_eq!(
+        allowed(text, "alice", &topics),
+        ["tab ", "of-bob ", "other "]
+    );
+    assert_eq!(acl(text).1.iter().filter(|one| one.is_loss).count(), 3);
+}
+
+#[test]
+fn users_without_a_password_keep_their_rules_and_patterns_hold_for_all_names() {
+    let acl = b"pattern write up/%u\nuser alice\ntopic read a\nuser pump\ntopic read b";
+    for passwords in [None, Some(ALICE.as_bytes())] {
+        let found = read(passwords, Some(acl), None).unwrap();
+        assert!(!found.has_loss(), "{found:?}");
+        assert_eq!(
+            found.devices[0].password == Password::None,
+            passwords.is_none()
+        );
+        let pump = &found.devices[1];
+        assert_eq!(pump.password, Password::None);
+        assert_eq!(
+            pump.rights.to_string(),
+            "allow publish up/{username}; allow subscribe b"
+        );
+        let for_all = Rights::Statements(found.authority_policy.unwrap());
+        assert_eq!(for_all.to_string(), "allow publish up/{username}");
+    }
+    // The name stays free for an import of the repaired line.
+    let found = read_both(b"pump:plain", b"user pump\ntopic a");
+    assert!(found.devices.is_empty() && found.has_loss());
+}
+
+#[test]
+fn the_version_must_be_named_where_it_matters() {
+    let acl = Some(&b"pattern read to-%u"[..]);
+    let error = read(Some(ALICE.as_bytes()), acl, None).unwrap_err();
+    assert!(error.to_string().contains("--mosquitto-version"));
+    for (version, topic) in [(Version::V2_0, "to-alice"), (Version::V2_1, "to-%u")] {
+        let found = read(Some(ALICE.as_bytes()), acl, Some(version)).unwrap();
+        assert_eq!(
+            found.devices[0].rights.to_string(),
+            format!("allow subscribe {topic}")
+        );
+        assert!(!found.has_loss());
+    }
+    assert!(read(None, acl, Some(Version::V2_0)).unwrap().has_loss());
 }
 
 /// A password file in which each user has the password of alice.
@@ -242,7 +288,7 @@ fn any_visible_user_name_is_imported_with_its_rules() {
     let acl = names
         .map(|name| format!("user {name}\ntopic write a\n"))
         .concat();
-    let found = read(&password_file(names), Some(acl.as_bytes()));
+    let found = read_both(&password_file(names), acl.as_bytes());
     assert_eq!((found.remarks, found.acl_remarks), (vec![], vec![]));
     assert_eq!(found.devices.len(), names.len());
     for (device, name) in found.devices.iter().zip(names) {
@@ -283,7 +329,7 @@ fn users_with_equal_rules_share_one_policy() {
         user a\ntopic read x\ntopic read y
         user b\ntopic read y\ntopic read x\ntopic read x
         user c\ntopic read x";
-    let found = read(&password_file(["a", "b", "c", "d", "e"]), Some(acl));
+    let found = read_both(&password_file(["a", "b", "c", "d", "e"]), acl);
     let names: Vec<_> = found
         .devices
         .iter()
@@ -302,9 +348,9 @@ fn the_largest_groups_get_the_shared_policies_that_a_tenant_has_room_for() {
     let names: Vec<String> = (0..410).map(|user| format!("u{user}")).collect();
     let acl = (0..410).map(|user| format!("user u{user}\ntopic t{}\n", group(user)));
     let acl: String = acl.collect();
-    let found = read(
+    let found = read_both(
         &password_file(names.iter().map(String::as_str)),
-        Some(acl.as_bytes()),
+        acl.as_bytes(),
     );
     let policies = found
         .devices
@@ -321,8 +367,8 @@ fn the_largest_groups_get_the_shared_policies_that_a_tenant_has_room_for() {
 fn a_widened_deny_also_holds_for_a_name_with_several_levels() {
     let text = "pattern readwrite #\npattern deny %u-%c/secret";
     assert_eq!(
-        allowed(text, "a", &["a-client/secret", "other"]),
-        ["a-client/secret ", "other ps"]
+        allowed(text, "a", &["a-client/secret"]),
+        ["a-client/secret "]
     );
     assert_eq!(
         allowed(text, "a/b", &["a/b-client/secret"]),
@@ -332,6 +378,6 @@ fn a_widened_deny_also_holds_for_a_name_with_several_levels() {
 
 #[test]
 fn an_empty_password_file_is_no_success() {
-    let found = read(b"# users\n", None);
+    let found = read(Some(b"# users\n"), None, None).unwrap();
     assert!(found.remarks[0].is_loss && found.remarks[0].text.contains("contains no users"));
 }

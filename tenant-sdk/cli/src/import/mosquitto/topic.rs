@@ -1,79 +1,137 @@
-//! Topics of an ACL file in the form of a policy.
+//! Topics of mosquitto's rules in the form of a policy.
 
 use tessera_tenancy::{Action, Effect, Statement, Statements};
 
-/// A topic filter in the form of a policy. `%u` in it stands for the user name, where it is only a part of a level.
-#[derive(Debug, Clone, PartialEq, Eq)]
-pub(super) struct Converted {
-    pub(super) filter: String,
-    /// What could not be converted, so that `filter` takes in more: `+` is in its place. If even that is impossible,
-    /// `filter` is empty.
-    pub(super) widened: Option<&'static str>,
-    /// A level with `%u` is among those that became `+`.
-    pub(super) has_lost_username: bool,
+use super::super::found::{Location, Remark};
+use super::filters::{CLIENT_ID, USERNAME, dollar_level};
+use super::rules::Rule;
+
+/// First levels below which no device can publish or receive.
+const RESERVED: [&str; 7] = [
+    "$CONTROL",
+    "$delayed",
+    "$exclusive",
+    "$file",
+    "$file-async",
+    "$oshare",
+    "$queue",
+];
+
+/// Where `%u` and `%c` stand for the user name and the client ID.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(super) enum Variables {
+    Nowhere,
+    /// As whole levels. A value with `/`, or with `$` at the start of the topic, matches nothing.
+    WholeLevels,
+    /// Anywhere, by replacing the text. A `%u` that is only a part of a level stays in the filter until [`for_user`].
+    Anywhere,
 }
 
-/// Converts the topic of a `topic` line, or of a `pattern` line, which has the variables `%u` and `%c`.
-pub(super) fn convert(topic: &str, is_pattern: bool) -> Converted {
-    let (mut widened, mut has_lost_username) = (None, false);
-    let count = topic.split('/').count();
+/// The rule for a topic, and what is lost. Without an equivalent, an `allow` is left out and a `deny` takes in more.
+pub(super) fn read(
+    effect: Effect,
+    topic: &str,
+    variables: Variables,
+    location: Location,
+) -> (Option<Rule>, Option<Remark>) {
+    let loss = |text: String| Some(Remark::loss(location, text));
+    if let Some(level) = dollar_level(topic).filter(|level| RESERVED.contains(level)) {
+        let text = format!("topics below `{level}` are reserved here; the rule is left out");
+        return (None, loss(text).filter(|_| effect == Effect::Allow));
+    }
+    let (filter, fault) = convert(topic, variables);
+    let is_usable = is_filter(&filter);
+    let why = fault.unwrap_or("a policy cannot hold this topic filter");
+    match effect {
+        _ if is_usable && fault.is_none() => (Some(Rule::new(effect, filter)), None),
+        Effect::Allow => (None, loss(format!("{why}; the rule is left out"))),
+        Effect::Deny if is_usable => {
+            let text = format!("{why}; `{filter}` is denied instead");
+            (Some(Rule::new(effect, filter)), loss(text))
+        }
+        Effect::Deny => {
+            let text = format!("{why}; what the rule overrides is left out too");
+            (Some(Rule::End), loss(text))
+        }
+    }
+}
+
+/// The filter, and what could not be converted: `+` is in its place. If that does not take in all of its topics, the
+/// filter is empty.
+fn convert(topic: &str, variables: Variables) -> (String, Option<&'static str>) {
+    if !is_mqtt_filter(topic) {
+        let fault = "`+` must be a whole level of the topic, and `#` its whole last level";
+        return (String::new(), Some(fault));
+    }
+    let (mut first_fault, mut is_narrower) = (None, false);
     let levels = topic.split('/').enumerate().map(|(at, level)| {
-        let fault = fault(level, at + 1 == count, is_pattern);
-        match (level, fault) {
-            ("%u", _) if is_pattern => "{username}",
-            ("%c", _) if is_pattern => "{client_id}",
+        match (level, fault(level, variables)) {
+            ("%u", _) if variables != Variables::Nowhere => USERNAME,
+            ("%c", _) if variables != Variables::Nowhere => CLIENT_ID,
             (_, None) => level,
             (_, Some(fault)) => {
-                widened = Some(fault);
-                has_lost_username |= is_pattern && level.contains("%u");
+                first_fault.get_or_insert(fault);
+                // `+` matches neither a name of several levels, nor a first level that begins with `$`.
+                is_narrower |= variables == Variables::Anywhere && level.contains("%u");
+                is_narrower |= at == 0 && level.starts_with('$');
                 "+"
             }
         }
     });
-    let mut filter = levels.collect::<Vec<_>>().join("/");
-    // A wildcard in front takes in no topic that begins with `$`.
-    if topic.starts_with('$') && !filter.starts_with('$') {
-        filter.clear();
-    }
-    Converted {
-        filter,
-        widened,
-        has_lost_username,
-    }
-}
-
-/// The filter of a `pattern` line for one user, whose name has no wildcard. `None`: a policy cannot hold it.
-pub(super) fn with_username(filter: &str, name: &str) -> Option<String> {
-    // In mosquitto a name with `/` spans several levels, which `{username}` never does.
-    let filter = if name.contains('/') {
-        filter.replace("{username}", "%u")
-    } else {
-        filter.to_owned()
-    };
-    let adds_braces = filter.contains("%u") && name.contains(['{', '}']);
-    (!adds_braces).then(|| filter.replace("%u", name))
+    let filter = Vec::from_iter(levels).join("/");
+    (
+        if is_narrower { String::new() } else { filter },
+        first_fault,
+    )
 }
 
 /// Why a level has no equivalent.
-fn fault(level: &str, is_last: bool, is_pattern: bool) -> Option<&'static str> {
-    let is_wildcard = level == "+" || (level == "#" && is_last);
+fn fault(level: &str, variables: Variables) -> Option<&'static str> {
     if level.contains(['{', '}']) {
         Some("a policy cannot hold `{` and `}` in a topic")
     } else if level.contains(char::REPLACEMENT_CHARACTER) {
         Some("the topic is not in UTF-8")
-    } else if level.contains('\0') {
-        Some("a topic cannot contain NUL")
-    } else if is_pattern && level != "%c" && level.contains("%c") {
+    } else if level.contains(char::is_control) {
+        Some("a topic cannot contain a tab or another control character")
+    } else if variables == Variables::Anywhere && level.contains("%c") {
         Some("`%c` must be a whole level of the topic")
-    } else if !is_wildcard && level.contains(['+', '#']) {
-        Some("`+` must be a whole level of the topic, and `#` its whole last level")
     } else {
         None
     }
 }
 
+/// Whether the wildcards of a topic stand where MQTT allows them.
+pub(super) fn is_mqtt_filter(topic: &str) -> bool {
+    let above_rest = topic.strip_suffix("/#").unwrap_or(topic);
+    let mut levels = above_rest.split('/');
+    topic == "#" || levels.all(|level| level == "+" || !level.contains(['+', '#']))
+}
+
+/// Whether a filter with [`Variables::WholeLevels`] matches anything if `variable` has this value.
+pub(super) fn can_match(filter: &str, variable: &str, value: &str) -> bool {
+    let is_reserved = value.starts_with('$') && filter.starts_with(variable);
+    !(is_reserved || (value.contains(['/', '+', '#']) && filter.contains(variable)))
+}
+
+/// A filter with [`Variables::Anywhere`] for one user, whose name has no wildcard, or for all. `None`: a policy cannot
+/// hold it.
+pub(super) fn for_user(filter: &str, name: Option<&str>) -> Option<String> {
+    let Some(name) = name else {
+        return (!filter.contains("%u")).then(|| filter.to_owned());
+    };
+    let filter = match can_match(filter, USERNAME, name) {
+        true => filter.to_owned(),
+        false => filter.replace(USERNAME, "%u"),
+    };
+    if !filter.contains("%u") {
+        return Some(filter);
+    }
+    let filter = filter.replace("%u", name);
+    (!name.contains(['{', '}']) && is_filter(&filter)).then_some(filter)
+}
+
 /// Whether a policy can hold this filter.
-pub(super) fn is_filter(filter: &str) -> bool {
+fn is_filter(filter: &str) -> bool {
     let statement = Statement {
         effect: Effect::Allow,
         actions: vec![Action::Publish],

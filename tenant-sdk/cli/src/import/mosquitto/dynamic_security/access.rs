@@ -1,267 +1,152 @@
-//! Turns rules of which the first match decides into a policy. Where that is not exact, the policy allows less.
+//! Turns the rules of a client's roles, and the default access, into a policy.
 
-use std::cmp::Reverse;
 use std::collections::BTreeSet;
 
-use tessera_tenancy::{Action, Effect, Statement, Statements};
+use tessera_tenancy::Statements;
 
-use super::super::super::found::{Location, Remark};
-use super::super::topic::{convert, is_filter};
-use super::file::{Acl, DefaultAccess, Role};
-use super::filters::{covers, intersection, may_overlap};
+use super::super::filters::{CLIENT_ID, Comparer, USERNAME, dollar_level};
+use super::super::policy::Wanted;
+use super::super::rules::{Losses, RULES_MAX, Rule, Topics, too_many_rules};
+use super::super::topic::can_match;
+use super::file::DefaultAccess;
+use super::role::{Kind, Step, Wildcard};
 
-/// Rules of one client. Each is compared with all others, and a policy has room for far fewer.
-const RULES_MAX: usize = 128;
+/// The first level of the server's own topics, to which nobody can publish.
+const SYSTEM: &str = "$SYS";
+/// Stands for the first levels with `$` that no rule names. A policy has no wildcard for them.
+const UNNAMED: &str = "$…";
 
-/// One rule of a role.
-#[derive(Debug, Clone)]
-pub(super) struct Rule {
-    kind: Kind,
-    effect: Effect,
-    filter: String,
+/// The rules of one client.
+struct Access<'a> {
+    steps: Vec<&'a Step>,
+    defaults: DefaultAccess,
+    username: &'a str,
+    client_id: Option<&'a str>,
 }
 
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-enum Kind {
-    Send,
-    Receive,
-    /// It is about a subscription to exactly this filter.
-    SubscribeLiteral,
-    SubscribePattern,
+/// What a client may do. `client_id` is the only one that it may have, as a policy writes it.
+pub(super) fn policy<'a>(
+    steps: impl Iterator<Item = &'a Step>,
+    mut defaults: DefaultAccess,
+    (username, client_id): (&'a str, Option<&'a str>),
+    losses: &mut Losses,
+) -> Statements {
+    let mut steps = Vec::from_iter(steps.take(RULES_MAX + 1));
+    if steps.len() > RULES_MAX {
+        losses.insert(too_many_rules());
+        steps.pop();
+        defaults = DefaultAccess::default();
+    }
+    let access = Access {
+        steps,
+        defaults,
+        username,
+        client_id,
+    };
+    let comparer = Comparer {
+        username: Some(username),
+    };
+    let [sent, received] = [Kind::Send, Kind::Receive].map(|kind| {
+        let rules = access.rules(kind, losses);
+        Topics::of_messages(rules.into_iter(), comparer, losses)
+    });
+    let [read, shared] = [Kind::Subscribe, Kind::SubscribeShared].map(|kind| {
+        let rules = access.rules(kind, losses);
+        let subscribed = Topics::of_subscriptions(rules.into_iter(), comparer, losses);
+        without_unnamed(subscribed.within(&received, comparer, losses), losses)
+    });
+    let wanted = Wanted {
+        client_id: client_id.map(str::to_owned),
+        published: without_unnamed(sent, losses),
+        read,
+        shared,
+    };
+    wanted.into_policy(comparer, losses)
 }
 
-/// The topics of one action: those that `allowed` has and `denied` has not.
-#[derive(Debug, Default)]
-struct Topics {
-    allowed: BTreeSet<String>,
-    denied: BTreeSet<String>,
-}
-
-impl Rule {
-    /// In the order in which mosquitto tries them.
-    pub(super) fn all_of(role: &Role, remarks: &mut Vec<Remark>) -> Vec<Self> {
-        let mut acls = Vec::from_iter(&role.acls);
-        acls.sort_by_key(|acl| (acl.acltype != "subscribeLiteral", Reverse(acl.priority)));
-        let mut rules = Vec::new();
-        for acl in acls {
-            let (rule, remark) = Self::read(acl);
-            rules.extend(rule);
-            remarks.extend(remark.map(|remark| {
-                let Acl { acltype, topic, .. } = acl;
-                let (name, why) = (&role.rolename, &remark.text);
-                let text = format!("role {name:?}, {acltype} {topic:?}: {why}");
-                Remark { text, ..remark }
-            }));
+impl Access<'_> {
+    /// The rules of one kind, of which the first match decides.
+    fn rules(&self, kind: Kind, losses: &mut Losses) -> Vec<Rule> {
+        let is_subscription = matches!(kind, Kind::Subscribe | Kind::SubscribeShared);
+        let is_default = match kind {
+            Kind::Send => self.defaults.publish_client_send,
+            Kind::Receive => self.defaults.publish_client_receive,
+            Kind::Subscribe | Kind::SubscribeShared => self.defaults.subscribe,
+        };
+        let all = Step::Rule(kind, Rule::Allow("#".to_owned()), Wildcard::AnyLevel);
+        let levels = self.dollar_levels(kind);
+        let (mut rules, mut denies_wildcards) = (Vec::new(), false);
+        for step in self.steps.iter().copied().chain(is_default.then_some(&all)) {
+            let Step::Rule(own_kind, rule, wildcard) = step else {
+                denies_wildcards = is_subscription;
+                continue;
+            };
+            if *own_kind != kind {
+                continue;
+            }
+            let Some(filter) = rule.filter() else { break };
+            let Some(filter) = self.filled_in(filter) else {
+                continue;
+            };
+            if denies_wildcards && rule.allowed().is_some() && filter.contains(['+', '#']) {
+                losses.insert(format!(
+                    "it may not subscribe within `{filter}`: a policy cannot forbid wildcards as `allowwildcardsubs` does"
+                ));
+                continue;
+            }
+            let rest = match filter.as_str() {
+                _ if *wildcard == Wildcard::AsInMqtt => None,
+                "#" => Some("/#"),
+                _ => filter.strip_prefix('+'),
+            };
+            let below = rest.into_iter().flat_map(|rest| {
+                let levels = levels.iter();
+                levels.map(move |level| format!("{level}{rest}"))
+            });
+            let filters = std::iter::once(filter.clone()).chain(below);
+            rules.extend(filters.map(|filter| rule.with_filter(filter)));
+            if rules.len() > RULES_MAX {
+                break;
+            }
         }
         rules
     }
 
-    fn read(acl: &Acl) -> (Option<Self>, Option<Remark>) {
-        let note = |text: &str| Some(Remark::note(Location::WholeFile, text));
-        let loss = |text: &str| Some(Remark::loss(Location::WholeFile, text));
-        let kind = match acl.acltype.as_str() {
-            "publishClientSend" => Kind::Send,
-            "publishClientReceive" => Kind::Receive,
-            "subscribeLiteral" => Kind::SubscribeLiteral,
-            "subscribePattern" => Kind::SubscribePattern,
-            "unsubscribeLiteral" | "unsubscribePattern" if acl.allow => return (None, None),
-            "unsubscribeLiteral" | "unsubscribePattern" => {
-                return (None, note("a device may always unsubscribe"));
-            }
-            _ => return (None, loss("this type of rule is not known")),
-        };
-        if acl.topic.starts_with("$CONTROL") {
-            return (None, note("the REST API takes the place of these topics"));
-        }
-        let converted = convert(&acl.topic, kind != Kind::SubscribeLiteral);
-        let is_usable = is_filter(&converted.filter);
-        let effect = match acl.allow {
-            true => Effect::Allow,
-            false => Effect::Deny,
-        };
-        let fault = converted.widened.unwrap_or("not a valid topic filter");
-        let (filter, remark) = match (effect, is_usable, converted.widened) {
-            (_, true, None) if converted.filter == acl.topic => (converted.filter, None),
-            (_, true, None) => (
-                converted.filter,
-                note("`%u` and `%c` are variables here, as in mosquitto 2.1 but not in 2.0"),
-            ),
-            (Effect::Allow, ..) => return (None, loss(&format!("{fault}; it is left out"))),
-            (Effect::Deny, true, Some(_)) => {
-                let text = format!("{fault}; `{}` is denied instead", converted.filter);
-                (converted.filter, note(&text))
-            }
-            (Effect::Deny, false, _) => {
-                let text = format!("{fault}; everything is denied instead");
-                let is_system = acl.topic.starts_with('$');
-                let everything = if is_system { "$SYS/#" } else { "#" };
-                (everything.to_owned(), loss(&text))
-            }
-        };
-        let rule = Self {
-            kind,
-            effect,
-            filter,
-        };
-        (Some(rule), remark)
-    }
-
-    /// The rule for a client that mosquitto has tied to one identifier. Its rights must not follow another one here.
-    fn with_client_id(&self, client_id: Option<&str>) -> Option<Self> {
-        let Some(id) = client_id.filter(|_| self.filter.contains("{client_id}")) else {
-            return Some(self.clone());
-        };
-        let is_level = !id.contains(['+', '#', '/', '{', '}', '\0']) && !id.starts_with('$');
-        let level = match (is_level, self.effect) {
-            (true, _) => id,
-            (false, Effect::Allow) => return None,
-            (false, Effect::Deny) => "+",
-        };
-        let filter = self.filter.replace("{client_id}", level);
-        Some(Self { filter, ..*self })
-    }
-
-    /// It denies one subscription, but no topic: other filters lead to the same ones.
-    fn denies_only_a_filter(&self) -> bool {
-        (self.kind, self.effect) == (Kind::SubscribeLiteral, Effect::Deny)
-            && self.filter.contains(['+', '#'])
-    }
-
-    /// Whether `later` never decides anything.
-    fn hides(&self, later: &Self) -> bool {
-        match self.denies_only_a_filter() {
-            true => later.kind == self.kind && later.filter == self.filter,
-            false => covers(&self.filter, &later.filter),
-        }
-    }
-}
-
-/// What a client with these rules may do. `losses` gets a sentence for each difference.
-pub(super) fn policy<'a>(
-    rules: impl Iterator<Item = &'a Rule>,
-    defaults: DefaultAccess,
-    client_id: Option<&str>,
-    losses: &mut Vec<String>,
-) -> Statements {
-    let rules = rules.filter_map(|rule| rule.with_client_id(client_id));
-    let rules = Vec::from_iter(rules.take(RULES_MAX + 1));
-    if rules.len() > RULES_MAX {
-        losses.push(format!(
-            "it may use no topic, because its roles have more than {RULES_MAX} rules"
-        ));
-        return Statements::default();
-    }
-    let mut topics = |kinds: &[Kind], by_default: &[&str]| {
-        let defaults = by_default.iter().map(|filter| Rule {
-            kind: Kind::SubscribePattern,
-            effect: Effect::Allow,
-            filter: (*filter).to_owned(),
+    /// The first levels with `$` for which [`Wildcard::AnyLevel`] is spelled out.
+    fn dollar_levels(&self, kind: Kind) -> BTreeSet<&str> {
+        let named = self.steps.iter().filter_map(|step| match step {
+            Step::Rule(_, rule, _) => dollar_level(rule.filter()?),
+            Step::NoWildcards => None,
         });
-        let own = rules.iter().filter(|rule| kinds.contains(&rule.kind));
-        Topics::of(own.cloned().chain(defaults), losses)
-    };
-    let all = |is_allowed, filters| if is_allowed { filters } else { &[][..] };
-    let subscribing = [Kind::SubscribeLiteral, Kind::SubscribePattern];
-    let readable = &["#", "$SYS/#"][..];
-    let sent = topics(&[Kind::Send], all(defaults.publish_client_send, &["#"]));
-    let subscribed = topics(&subscribing, all(defaults.subscribe, readable));
-    let received = topics(
-        &[Kind::Receive],
-        all(defaults.publish_client_receive, readable),
-    );
-    fit([sent, subscribed.within(received)], losses)
-}
-
-impl Topics {
-    fn of(rules: impl Iterator<Item = Rule>, losses: &mut Vec<String>) -> Self {
-        let mut deciding = Vec::<Rule>::new();
-        for rule in rules {
-            if !deciding.iter().any(|earlier| earlier.hides(&rule)) {
-                deciding.push(rule);
-            }
-        }
-        let mut topics = Self::default();
-        for (at, rule) in deciding.iter().enumerate() {
-            let (filter, (earlier, later)) = (&rule.filter, deciding.split_at(at));
-            let allowed_among = |rules: &[Rule]| {
-                let mut allowed = rules.iter().filter(|one| one.effect == Effect::Allow);
-                let found = allowed.find(|one| may_overlap(&one.filter, filter));
-                found.map(|one| one.filter.clone())
-            };
-            if rule.effect == Effect::Allow {
-                topics.allowed.insert(filter.clone());
-            } else if allowed_among(later).is_none() {
-                // What it denies is not allowed anyway.
-            } else if rule.denies_only_a_filter() {
-                losses.push(format!(
-                    "a subscription to `{filter}` is accepted, and gets what the device may read"
-                ));
-            } else {
-                losses.extend(allowed_among(earlier).map(|allowed| {
-                    format!("the deny of `{filter}` wins over the allow of `{allowed}`, whose priority is higher")
-                }));
-                topics.denied.insert(filter.clone());
-            }
-        }
-        topics
+        let levels = named.chain([SYSTEM, UNNAMED]);
+        let is_usable = |level: &&str| match kind {
+            Kind::Send => *level != SYSTEM,
+            Kind::Receive | Kind::Subscribe => true,
+            Kind::SubscribeShared => false,
+        };
+        levels.filter(is_usable).collect()
     }
 
-    /// A device reads what it may both subscribe to and receive.
-    fn within(self, other: Self) -> Self {
-        let mut allowed = BTreeSet::new();
-        for one in &self.allowed {
-            allowed.extend((other.allowed.iter()).filter_map(|other| intersection(one, other)));
-        }
-        let denied = self.denied.into_iter().chain(other.denied);
-        let denied = denied.filter(|denied| allowed.iter().any(|one| may_overlap(one, denied)));
-        let denied = denied.collect();
-        Self { allowed, denied }
+    /// `None`: it matches nothing for this client.
+    fn filled_in(&self, filter: &str) -> Option<String> {
+        let filter = match self.client_id {
+            Some(id) if !can_match(filter, CLIENT_ID, id) => return None,
+            Some(id) => filter.replace(CLIENT_ID, id),
+            None => filter.to_owned(),
+        };
+        can_match(&filter, USERNAME, self.username).then_some(filter)
     }
 }
 
-/// A policy with all that is denied, and as much of the allowed as it has room for.
-fn fit(wanted: [Topics; 2], losses: &mut Vec<String>) -> Statements {
-    const NO_ROOM: &str = "a policy has no room (16 statements with 16 topics each, 1,024 bytes)";
-    let mut kept = wanted.each_ref().map(|topics| Topics {
-        allowed: BTreeSet::new(),
-        denied: topics.denied.clone(),
-    });
-    let Some(mut policy) = statements(&kept) else {
-        losses.push(format!(
-            "it may use no topic, because {NO_ROOM} for all that is denied"
-        ));
-        return Statements::default();
-    };
-    for (at, (topics, verb)) in wanted.into_iter().zip(["publish", "subscribe"]).enumerate() {
-        for filter in topics.allowed {
-            kept[at].allowed.insert(filter.clone());
-            if let Some(longer) = statements(&kept) {
-                policy = longer;
-            } else {
-                kept[at].allowed.remove(&filter);
-                losses.push(format!("it may not {verb} to `{filter}`: {NO_ROOM}"));
-            }
-        }
+fn without_unnamed(mut topics: Topics, losses: &mut Losses) -> Topics {
+    let count = topics.allowed.len();
+    topics.allowed.retain(|filter| !filter.starts_with(UNNAMED));
+    topics
+        .denied
+        .retain(|filter, _| !filter.starts_with(UNNAMED));
+    if topics.allowed.len() < count {
+        let text = "of the topics that begin with `$`, it may use only `$SYS` and those that its rules name";
+        losses.insert(text.to_owned());
     }
-    policy
-}
-
-/// `None`: they are too long.
-fn statements([published, read]: &[Topics; 2]) -> Option<Statements> {
-    let mut statements = Vec::new();
-    for (action, topics) in [(Action::Publish, published), (Action::Subscribe, read)] {
-        for (effect, filters) in [
-            (Effect::Allow, &topics.allowed),
-            (Effect::Deny, &topics.denied),
-        ] {
-            let filters = Vec::from_iter(filters.iter().cloned());
-            let chunks = filters.chunks(Statements::TOPICS_MAX);
-            statements.extend(chunks.map(|topics| Statement {
-                effect,
-                actions: vec![action],
-                topics: topics.to_vec(),
-            }));
-        }
-    }
-    Statements::try_from(statements).ok()
+    topics
 }

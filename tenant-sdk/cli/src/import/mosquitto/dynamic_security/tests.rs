@@ -35,7 +35,7 @@ fn file(rules: &[&str]) -> Value {
 
 /// What the only client may do, and all losses.
 fn rights(file: &Value) -> (String, String) {
-    let found = read(file.to_string().as_bytes()).unwrap();
+    let found = read(file.to_string().as_bytes(), None).unwrap();
     let remarks = found.remarks.iter().chain(&found.acl_remarks);
     let losses = remarks.filter(|remark| remark.is_loss);
     let losses = Vec::from_iter(losses.map(|remark| remark.text.as_str()));
@@ -44,43 +44,42 @@ fn rights(file: &Value) -> (String, String) {
 
 #[test]
 fn a_real_file_gives_passwords_and_rights_and_names_what_has_no_counterpart() {
-    let found = read(MADE).unwrap();
-    let sensor =
-        "allow publish up/#; deny publish up/admin/#; allow subscribe down/# own/{username}/#";
+    let error = read(MADE, None).unwrap_err();
+    assert!(error.to_string().contains("--mosquitto-version"));
+    let found = read(MADE, Some(Version::V2_1)).unwrap();
+    let sensor = "allow publish up/#; allow subscribe down/# own/{username}/#; deny publish up/admin/#; deny subscribe_shared #";
     let described = |device: &Device| format!("{}: {}", device.username, device.rights);
     assert_eq!(
         Vec::from_iter(found.devices.iter().map(described)),
         [
-            "admin: allow subscribe # $SYS/#",
-            "dashboard: allow subscribe #; deny subscribe up/secret/#",
-            "gate: allow publish ok/#; allow subscribe news/+",
-            "pinned: nothing",
+            "admin: allow subscribe # $SYS/#; deny subscribe_shared # $SYS/#",
+            "dashboard: allow subscribe #; deny subscribe up/secret/#; deny subscribe_shared #",
+            "gate: allow publish ok/#; allow subscribe news/+; deny subscribe_shared #",
+            "nopassword: nothing",
+            "pinned: allow connect pin-1",
             &format!("s1: {sensor}"),
             &format!("s2: {sensor}"),
         ]
     );
-    assert!(found.devices[4].rights.policy_name().is_some());
+    assert!(found.devices[5].rights.policy_name().is_some());
     for device in &found.devices[1..] {
         let Password::Hash(hash) = &device.password else {
-            panic!("{device:?}")
+            assert_eq!(device.username.as_str(), "nopassword");
+            continue;
         };
         let password = format!("secret {}", device.username);
         assert!(password_matches(hash, password.as_bytes()), "{password}");
     }
     let remarks = Vec::from_iter(found.remarks.iter().chain(&found.acl_remarks));
     for (text, is_loss) in [
-        ("\"nopassword\" has no password", true),
-        ("pinned: it may connect with any client identifier", true),
         ("\"retired\" is disabled", false),
-        ("role \"admin\", publishClientSend \"$CONTROL/", false),
-        ("role \"no-secrets\", unsubscribePattern", false),
-        ("are variables here", false),
-        ("anonymousGroup \"sensors\"", false),
+        ("role \"admin\", publishClientSend \"$CONTROL/", true),
+        ("role \"no-secrets\", unsubscribePattern", true),
+        ("anonymousGroup \"sensors\"", true),
     ] {
         let is_meant = |remark: &&Remark| remark.text.contains(text) && remark.is_loss == is_loss;
         assert!(remarks.iter().any(is_meant), "{text}: {remarks:#?}");
     }
-    assert_eq!(remarks.iter().filter(|remark| remark.is_loss).count(), 2);
 }
 
 #[test]
@@ -102,9 +101,10 @@ fn the_first_rule_that_matches_decides_or_the_device_may_do_less() {
         "allow publish # a/b; deny publish a/#",
         "the deny of `a/#` wins over the allow of `a/b`",
     );
+    check(&["send deny a/%u", "send allow a/d"], "nothing", "");
     check(
-        &["send deny a/%u", "send allow a/d"],
-        "allow publish a/d; deny publish a/{username}",
+        &["send deny a/%c", "send allow a/d"],
+        "allow publish a/d; deny publish a/{client_id}",
         "",
     );
     check(
@@ -113,14 +113,14 @@ fn the_first_rule_that_matches_decides_or_the_device_may_do_less() {
             "receive allow a/+/c",
             "receive deny #",
         ],
-        "allow subscribe a/b/c",
+        "allow subscribe a/b/c; deny subscribe_shared #",
         "",
     );
     check(&["receive allow #"], "nothing", "");
     check(
         &["pattern allow #", "literal deny #"],
-        "allow subscribe #",
-        "a subscription to `#` is accepted",
+        "allow subscribe #; deny subscribe #",
+        "no topic of `#` can be read",
     );
     check(
         &["send deny a/{x}", "send allow a/#", "send allow {x}"],
@@ -129,8 +129,8 @@ fn the_first_rule_that_matches_decides_or_the_device_may_do_less() {
     );
     let many = Vec::from_iter((0..200).map(|number| format!("send allow topic/number/{number}")));
     let many = Vec::from_iter(many.iter().map(String::as_str));
-    check(&many, "nothing", "more than 128 rules");
-    assert!(rights(&file(&many[..100])).1.contains("it may not publish"));
+    assert!(rights(&file(&many)).1.contains("its first 128 rules"));
+    assert!(rights(&file(&many[..100])).1.contains("has no room"));
 }
 
 #[test]
@@ -162,14 +162,74 @@ fn defaults_count_last_and_a_tied_client_keeps_the_topics_of_its_identifier() {
     file["clients"][0]["clientid"] = "one".into();
     assert_eq!(
         rights(&file).0,
-        "allow publish #; deny publish a; allow subscribe c/one"
+        "allow connect one; allow publish #; allow subscribe c/one; deny publish a; deny subscribe_shared #"
     );
 }
 
 #[test]
-fn each_option_refuses_the_file_of_the_other() {
-    assert!(read(b"alice:$6$salt$hash").is_err() && read(b"{}").is_err());
-    let found = super::super::read(MADE, None);
+fn a_role_without_wildcards_keeps_only_the_topics_that_it_names() {
+    let mut file = file(&[
+        "pattern allow parcels/#",
+        "pattern allow news",
+        "literal allow +",
+    ]);
+    file["roles"][0]["allowwildcardsubs"] = false.into();
+    let (rights, losses) = rights(&file);
+    assert_eq!(rights, "allow subscribe news; deny subscribe_shared #");
+    assert!(losses.contains("within `parcels/#`") && losses.contains("allowwildcardsubs"));
+}
+
+#[test]
+fn a_group_is_open_only_to_those_who_may_join_every_group() {
+    let check = |rules: &[&str]| rights(&file(rules));
+    let exact = |rights: &str| (rights.to_owned(), String::new());
+    assert_eq!(
+        check(&["pattern allow $share/+/up/#"]),
+        exact("allow subscribe_shared up/#")
+    );
+    assert_eq!(
+        check(&["pattern allow $share/+/up/#", "pattern allow up/#"]),
+        exact("allow subscribe up/#")
+    );
+    assert_eq!(
+        check(&["pattern deny $share/#", "pattern allow #"]),
+        exact("allow subscribe #; deny subscribe_shared #")
+    );
+    let (rights, losses) = check(&["pattern allow $share/workers/up/#"]);
+    assert!(
+        rights == "nothing" && losses.contains("\"$share/+/up/#\""),
+        "{losses}"
+    );
+}
+
+#[test]
+fn clients_with_the_same_roles_share_their_statements_and_remarks() {
+    let mut file = file(&["send allow a/b", "send deny a/#", "send allow #"]);
+    let client = |number| json!({"username": format!("d{number}"), "roles": [{"rolename": "r"}]});
+    file["clients"] = (0..1_000).map(client).collect();
+    let found = read(file.to_string().as_bytes(), None).unwrap();
     assert_eq!(found.remarks.len(), 1);
-    assert!(found.remarks[0].text.contains("--dynamic-security"));
+    assert!(found.remarks[0].text.starts_with("d0, and 999 more"));
+    let address = |device: &Device| match &device.rights {
+        Rights::NewPolicy { statements, .. } => statements.as_slice().as_ptr(),
+        other => panic!("{other:?}"),
+    };
+    assert_eq!(address(&found.devices[0]), address(&found.devices[999]));
+}
+
+#[test]
+fn what_may_restrict_a_client_is_not_passed_over() {
+    let refusal =
+        |file: &Value| format!("{:#}", read(file.to_string().as_bytes(), None).unwrap_err());
+    let mut unknown = file(&[]);
+    unknown["clients"][0]["Disabled"] = true.into();
+    assert!(refusal(&unknown).contains("`Disabled`"));
+    assert!(refusal(&file(&["send allow a", "send deny a"])).contains("twice"));
+}
+
+#[test]
+fn each_option_refuses_the_file_of_the_other() {
+    assert!(read(b"alice:$6$salt$hash", None).is_err() && read(b"{}", None).is_err());
+    let error = super::super::read(Some(MADE), None, None).unwrap_err();
+    assert!(error.to_string().contains("--dynamic-security"));
 }
