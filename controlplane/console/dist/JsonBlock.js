@@ -1,1 +1,1 @@
-import{F as e}from"./common.js";import{t}from"./ColoredJson.js";import{_n as n}from"./libraries.js";var r=n();function i({value:n,what:i}){let a=JSON.stringify(n,null,2);return r.jsx(e,{text:a,what:i,children:r.jsx(t,{json:a})})}export{i as t};
+import{R as e}from"./common.js";import{t}from"./ColoredJson.js";import{_n as n}from"./libraries.js";var r=n();function i({value:n,what:i}){let a=JSON.stringify(n,null,2);return r.jsx(e,{text:a,what:i,children:r.jsx(t,{json:a})})}export{i as t};

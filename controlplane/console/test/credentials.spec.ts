@@ -56,7 +56,7 @@ test("a credential that the page creates connects, and is edited, rotated and de
   await button(page, "Done").click();
 
   await panel.getByRole("link", { name: "Edit" }).click();
-  await panel.getByRole("radio", { name: "No policy" }).check();
+  await panel.getByRole("radio", { name: "Everything" }).check();
   await field(panel, "Label 1: name").fill("hall");
   await panel.getByLabel("New password").fill("a chosen password");
   await save(panel);
@@ -94,6 +94,27 @@ test("the copied curl command creates the credential of the form", async ({ page
   });
   await button(page, "Create credential").click();
   await expect(field(page, "Username")).toHaveAccessibleDescription(/taken/);
+});
+
+test("once there is a policy, a new credential needs a choice, and may have no secret", async ({
+  page,
+  customer,
+  platform,
+}) => {
+  await platform.putPolicy(customer.tenant, "device", { statements: [] });
+  await page.goto(customer.path("credentials?new&username=pump"));
+  await page.getByRole("radio", { name: /^No secret/ }).check();
+  await button(page, "Create credential").click();
+  await expect(page.getByRole("alert")).toHaveText("Choose what its devices may do.");
+  await page.getByRole("radio", { name: "Custom permissions" }).check();
+  const first = page.getByRole("group", { name: "Statement 1" });
+  await first.getByRole("checkbox", { name: "Connect" }).check();
+  await first.getByLabel("Client IDs").fill("{username}");
+  await button(page, "Create credential").click();
+  await button(page, "Done").click();
+  const { data } = await platform.getCredential(customer.tenant, "pump");
+  expect(data.secrets).toEqual([]);
+  expect(data.policy?.statements[0]).toEqual({ effect: "allow", actions: ["connect"], topics: ["{username}"] });
 });
 
 test("an import warns of a username that begins with its tenant", async ({ page, customer }) => {

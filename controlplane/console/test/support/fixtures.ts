@@ -68,7 +68,7 @@ export const test = base.extend<Fixtures, { ready: Ready; platform: Tessera }>({
       email: await signInAs("owner", organization),
       path: (page = "") => `/console/tenants/${tenant}/${page}`,
       addCredential: async (username) =>
-        (await platform.createCredential(tenant, { username }, { wait: "applied" })).data,
+        (await platform.createCredential(tenant, { username, everything: true }, { wait: "applied" })).data,
     });
   },
   connect: async ({ ready }, use) => {

@@ -14,6 +14,7 @@ test("statements stay the same through form and JSON", () => {
   const statements: PolicyStatement[] = [
     { effect: "allow", actions: ["will", "publish"], topics: [" a /{username}", "#"] },
     { effect: "deny", actions: ["connect"] },
+    { effect: "allow", actions: ["connect"], topics: ["{username}"] },
   ];
   const form = inOtherView(inOtherView(draftOf(statements), ""), "");
   expect([form.view, statementsOf(form, "")]).toEqual(["form", statements]);
@@ -22,7 +23,7 @@ test("statements stay the same through form and JSON", () => {
 
 test("JSON of which the form would lose a part stays JSON", () => {
   const publish = { effect: "allow", actions: ["publish"], topics: ["a"] };
-  const changes = [{ note: "x" }, { topics: ["a\nb"] }, { actions: ["read"] }, { actions: ["connect"] }, { effect: 1 }];
+  const changes = [{ note: "x" }, { topics: ["a\nb"] }, { actions: ["read"] }, { effect: 1 }];
   for (const change of changes) {
     const text = JSON.stringify([publish, { ...publish, ...change }]);
     expect(() => inOtherView({ view: "json", text }, ""), text).toThrow("Statement 2");

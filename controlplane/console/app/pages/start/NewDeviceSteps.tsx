@@ -1,11 +1,12 @@
 import { Play } from "lucide-react";
 import { type ReactNode, useState } from "react";
-import { ApiError, type CredentialWithSecret, type Tessera } from "tessera-sdk";
+import { ApiError, type CredentialWithSecret, type Policy, type Tessera } from "tessera-sdk";
 import { APPLIED } from "../../api/client";
 import { useTenant } from "../../api/context";
 import { InvalidField } from "../../api/failure";
 import { useRead } from "../../api/read";
 import { LABEL } from "../../parts/policy/firstDevice";
+import { DEVICE_STATEMENTS } from "../../parts/policy/presets";
 import { Form } from "../../ui/Form";
 import { TextField } from "../../ui/fields";
 import { Card } from "../../ui/Page";
@@ -78,8 +79,14 @@ export function NewDeviceSteps({ onSecret, onPlay }: Props): ReactNode {
 async function createDevice(api: Tessera, tenant: string, username: string): Promise<CredentialWithSecret> {
   const fault = nameFault(username);
   if (fault) throw new InvalidField("/username", fault);
+  const create = async (policy?: Policy): Promise<CredentialWithSecret> =>
+    (await api.createCredential(tenant, { username, labels: { [LABEL.name]: LABEL.value }, policy }, APPLIED)).data;
   try {
-    return (await api.createCredential(tenant, { username, labels: { [LABEL.name]: LABEL.value } }, APPLIED)).data;
+    // Where other logins are limited, this one gets only the topics of the samples.
+    return await create().catch((error: unknown) => {
+      if (!(error instanceof ApiError && error.errors.some(({ code }) => code === "policy_needed"))) throw error;
+      return create({ statements: [...DEVICE_STATEMENTS] });
+    });
   } catch (error) {
     if (!(error instanceof ApiError && error.code === "username_taken")) throw error;
     throw new InvalidField("/username", "A credential with this username already exists.");

@@ -43,6 +43,7 @@ function issuerOf(stored: TokenIssuer): Whole<TokenIssuerPut> {
     variable_claims: stored.variable_claims,
     // A response has the statements of a shared policy too.
     policy: policy_name ? undefined : stored.policy,
+    everything: undefined,
     audience: undefined,
     any_audience: undefined,
   };

@@ -28,8 +28,8 @@ export function audienceRuleOf({ audience, any_audience }: TokenIssuer): Audienc
 }
 
 export function draftOf(former?: TokenIssuer): IssuerDraft {
-  // An older issuer with an address accepts any audience although nobody chose that. The form makes the user choose.
-  const hasChosenAudience = former && !(former.keys_url && typeof former.any_audience !== "boolean");
+  // An older issuer accepts any audience although nobody chose that. The form makes the user choose.
+  const hasChosenAudience = former && (former.audience || typeof former.any_audience === "boolean");
   return {
     issuer: former?.issuer ?? "",
     keySource: former?.keys ? "set" : "url",
@@ -46,7 +46,7 @@ export function draftOf(former?: TokenIssuer): IssuerDraft {
   };
 }
 
-/** Throws `InvalidField`. */
+/** The API keeps what is left out, so an empty field is sent empty. Throws `InvalidField`. */
 export function requestOf(draft: IssuerDraft): Whole<TokenIssuerPut> {
   const { keySource, audienceRule, algorithms } = draft;
   if (algorithms.length === 0) throw new InvalidField("/algorithms", "Choose at least one algorithm.");
@@ -55,12 +55,12 @@ export function requestOf(draft: IssuerDraft): Whole<TokenIssuerPut> {
     keys_url: keySource === "url" ? draft.keys_url : undefined,
     keys: keySource === "set" ? keySetOf(draft.keys) : undefined,
     algorithms,
-    audience: audienceRule === "named" ? draft.audience : undefined,
+    audience: audienceRule === "named" ? draft.audience : "",
     any_audience: audienceRule === "named" ? undefined : audienceRule === "any",
     username_claim: draft.username_claim,
-    client_id_claim: draft.client_id_claim || undefined,
-    policy_claim: draft.policy_claim || undefined,
-    variable_claims: draft.variable_claims.match(/[^\s,]+/g) ?? undefined,
+    client_id_claim: draft.client_id_claim,
+    policy_claim: draft.policy_claim,
+    variable_claims: draft.variable_claims.match(/[^\s,]+/g) ?? [],
     ...policyMembers(draft.policy),
   };
 }

@@ -1,8 +1,9 @@
-import type { ReactNode } from "react";
+import { type ReactNode, useId } from "react";
 import type { SharedPolicy } from "tessera-sdk";
 import { useTenant } from "../../api/context";
 import { useRead } from "../../api/read";
-import { FieldGroup } from "../../ui/Field";
+import { FieldGroup, FieldNotes } from "../../ui/Field";
+import { useFieldErrors } from "../../ui/Form";
 import { SelectField } from "../../ui/fields";
 import { Loaded, Skeleton } from "../../ui/Loaded";
 import { Segments } from "../../ui/Segments";
@@ -16,7 +17,7 @@ const POLICIES_MAX = 256;
 const SOURCES = [
   { value: "shared", label: "Shared policy" },
   { value: "own", label: "Custom permissions" },
-  { value: "none", label: "No policy" },
+  { value: "everything", label: "Everything" },
 ] as const;
 
 interface Props<V> {
@@ -28,9 +29,10 @@ type Offered = readonly Pick<SharedPolicy, "name" | "statements">[];
 
 /** Chooses what the devices of a login may do. The shared `policies` are by default those of the page's tenant. */
 export function PolicyField({ value, onChange, policies }: Props<PolicyChoice> & { policies?: Offered }): ReactNode {
+  const notes = useId();
   const name = { value: value.name, onChange: (chosen: string) => onChange({ ...value, name: chosen }) };
-  const hint =
-    value.source === "none" && "Without a policy, a device can publish and subscribe to every topic in this tenant.";
+  const hint = value.source === "everything" && "Devices can publish and subscribe to every topic in this tenant.";
+  const isMissing = useFieldErrors(value.source === "unchosen" ? "/policy" : undefined).length > 0;
   return (
     <div className="flex flex-col gap-3">
       <FieldGroup label="Permissions" hint={hint}>
@@ -40,6 +42,7 @@ export function PolicyField({ value, onChange, policies }: Props<PolicyChoice> &
           value={value.source}
           onChange={(source) => onChange({ ...value, source })}
         />
+        {isMissing && <FieldNotes id={notes} error="Choose what its devices may do." />}
       </FieldGroup>
       {value.source === "shared" &&
         (policies ? <SharedPolicyField {...name} policies={policies} /> : <TenantPolicyField {...name} />)}

@@ -1,7 +1,6 @@
 import { Link } from "@tanstack/react-router";
 import type { ReactNode } from "react";
 import { useTenant } from "../../api/context";
-import { None } from "../../ui/Facts";
 import { Mono } from "../../ui/Mono";
 import { Section } from "../../ui/Page";
 import type { HasPolicy } from "./choice";
@@ -10,7 +9,7 @@ import { StatementList } from "./StatementList";
 /** The policy of a login in a few words, for a row. */
 export function PolicyName({ of: { policy, policy_name } }: { of: HasPolicy }): ReactNode {
   if (policy_name) return <Mono text={policy_name} />;
-  return policy ? "Custom" : <None>No policy</None>;
+  return policy ? "Custom" : "Everything";
 }
 
 /** The policy of a login with its statements, for a panel. */
@@ -25,7 +24,7 @@ export function PolicySection({ of: { policy, policy_name } }: { of: HasPolicy }
       .
     </>
   );
-  const none = "No policy. Devices can publish and subscribe to every topic in this tenant.";
+  const none = "Everything. Devices can publish and subscribe to every topic in this tenant.";
   return (
     <Section title="Permissions" description={policy ? shared : none}>
       {policy && <StatementList statements={policy.statements} />}

@@ -27,6 +27,9 @@ export function StatementCard({ number, pointer, value, onChange, onRemove }: Pr
   const notes = useId();
   const errors = useFieldErrors(pointer);
   const error = errors.map(({ detail }) => sentence(detail)).join(" ") || undefined;
+  // Topic filters must not turn into client IDs unnoticed, nor the reverse.
+  const changeActions = (actions: StatementDraft["actions"]): void =>
+    onChange({ ...value, actions, topics: isAboutConnect({ actions }) === isAboutConnect(value) ? value.topics : "" });
   return (
     <fieldset
       aria-label={`Statement ${number}`}
@@ -51,26 +54,26 @@ export function StatementCard({ number, pointer, value, onChange, onRemove }: Pr
             label={ACTION_TITLES[action]}
             value={value.actions.includes(action) || isCovered(value.actions, action)}
             disabled={isCovered(value.actions, action)}
-            onChange={(isChosen) => onChange({ ...value, actions: withAction(value.actions, action, isChosen) })}
+            onChange={(isChosen) => changeActions(withAction(value.actions, action, isChosen))}
           />
         ))}
       </fieldset>
-      {!isAboutConnect(value) && (
-        <label className="flex flex-col gap-1">
-          <span className="text-muted text-xs">Topic filters, one per line</span>
-          <textarea
-            required
-            autoCapitalize="off"
-            spellCheck={false}
-            rows={value.topics.split("\n").length}
-            aria-describedby={notes}
-            aria-invalid={errors.some((one) => one.pointer.startsWith(`${pointer}/topics`))}
-            className={`${CONTROL} mono resize-none whitespace-pre py-1.5`}
-            value={value.topics}
-            onChange={(event) => onChange({ ...value, topics: event.target.value })}
-          />
-        </label>
-      )}
+      <label className="flex flex-col gap-1">
+        <span className="text-muted text-xs">
+          {isAboutConnect(value) ? "Client IDs, one per line. Leave empty for all." : "Topic filters, one per line"}
+        </span>
+        <textarea
+          required={!isAboutConnect(value)}
+          autoCapitalize="off"
+          spellCheck={false}
+          rows={value.topics.split("\n").length}
+          aria-describedby={notes}
+          aria-invalid={errors.some((one) => one.pointer.startsWith(`${pointer}/topics`))}
+          className={`${CONTROL} mono resize-none whitespace-pre py-1.5`}
+          value={value.topics}
+          onChange={(event) => onChange({ ...value, topics: event.target.value })}
+        />
+      </label>
       <FieldNotes id={notes} error={error} />
     </fieldset>
   );

@@ -8,38 +8,36 @@ export const OWN_STATEMENTS_POINTER = "/policy/statements";
 export interface HasPolicy {
   policy?: Policy | null;
   policy_name?: string | null;
+  everything?: boolean;
 }
 
 /** What the fields for a policy hold. Name and statements both stay while the user tries the other source. */
 export interface PolicyChoice {
-  source: "none" | "shared" | "own";
+  /** A new login begins as `unchosen`, which the API refuses once the tenant has a policy. */
+  source: "unchosen" | "everything" | "shared" | "own";
   name: string;
   statements: StatementsDraft;
 }
 
-export function choiceOf({ policy, policy_name }: HasPolicy = {}): PolicyChoice {
+export function choiceOf(stored?: HasPolicy): PolicyChoice {
+  const { policy, policy_name } = stored ?? {};
   return {
     // A response has the statements of a shared policy too.
-    source: policy_name ? "shared" : policy ? "own" : "none",
+    source: policy_name ? "shared" : policy ? "own" : stored ? "everything" : "unchosen",
     name: policy_name ?? "",
     statements: draftOf(policy?.statements ?? DEVICE_STATEMENTS),
   };
 }
 
-/** The members of a request. In a merge patch, only `null` removes a policy. */
-export function policyMembers(choice: PolicyChoice): {
-  policy: Policy | null | undefined;
+/** The members of a request. */
+export function policyMembers({ source, name, statements }: PolicyChoice): {
+  policy: Policy | undefined;
   policy_name: string | undefined;
+  everything: true | undefined;
 } {
-  switch (choice.source) {
-    case "none":
-      return { policy: null, policy_name: undefined };
-    case "shared":
-      return { policy: undefined, policy_name: choice.name };
-    case "own":
-      return {
-        policy: { statements: statementsOf(choice.statements, OWN_STATEMENTS_POINTER) },
-        policy_name: undefined,
-      };
-  }
+  return {
+    policy: source === "own" ? { statements: statementsOf(statements, OWN_STATEMENTS_POINTER) } : undefined,
+    policy_name: source === "shared" ? name : undefined,
+    everything: source === "everything" || undefined,
+  };
 }

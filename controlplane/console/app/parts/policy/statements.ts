@@ -27,7 +27,7 @@ export const ACTION_TITLES: Readonly<Record<PolicyAction, string>> = {
 /** What the fields of one statement hold. */
 export interface StatementDraft extends Pick<PolicyStatement, "effect" | "actions"> {
   key: number;
-  /** One topic filter on each line. */
+  /** One topic filter on each line, or for `connect` one client ID. */
   topics: string;
 }
 
@@ -116,9 +116,9 @@ export function describeError(base: string, error: { pointer: string; detail: st
 }
 
 function statementOf({ effect, actions, topics }: StatementDraft): PolicyStatement {
-  if (isAboutConnect({ actions })) return { effect, actions };
   // Spaces are part of a topic, so lines are not trimmed.
-  return { effect, actions, topics: topics.split("\n").filter((topic) => topic !== "") };
+  const lines = topics.split("\n").filter((topic) => topic !== "");
+  return isAboutConnect({ actions }) && lines.length === 0 ? { effect, actions } : { effect, actions, topics: lines };
 }
 
 function fitsForm(statement: unknown): boolean {
@@ -128,7 +128,6 @@ function fitsForm(statement: unknown): boolean {
   return (
     (effect === "allow" || effect === "deny") &&
     actions.every((action) => ACTIONS.includes(action)) &&
-    topics.every((topic) => typeof topic === "string" && /^[^\r\n]+$/.test(topic)) &&
-    !(isAboutConnect({ actions }) && topics.length > 0)
+    topics.every((topic) => typeof topic === "string" && /^[^\r\n]+$/.test(topic))
   );
 }

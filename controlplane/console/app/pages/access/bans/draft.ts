@@ -15,17 +15,11 @@ export interface BanDraft {
   expires_at: string;
 }
 
-export function draftOf({
-  client_ids = [],
-  usernames = [],
-  addresses = [],
-  reason = "",
-  expires_at,
-}: BanPut): BanDraft {
+export function draftOf({ client_ids, usernames, addresses, reason = "", expires_at }: BanPut): BanDraft {
   return {
-    client_ids: client_ids.join("\n"),
-    usernames: usernames.join("\n"),
-    addresses: addresses.join("\n"),
+    client_ids: client_ids?.join("\n") ?? "",
+    usernames: usernames?.join("\n") ?? "",
+    addresses: addresses?.join("\n") ?? "",
     reason,
     end: expires_at ? "time" : "never",
     expires_at: expires_at ? localTime(new Date(expires_at)) : "",

@@ -85,7 +85,7 @@ function LoginFields({
         <PasswordField
           label="New password"
           isOptional
-          {...(hasPassword && { hint: "The current password stays valid until the next change." })}
+          {...(hasPassword && { hint: "The current password stops working, and its devices are disconnected." })}
           {...bind("password")}
         />
       )}

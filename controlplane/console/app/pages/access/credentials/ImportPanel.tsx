@@ -62,7 +62,7 @@ export function ImportPanel(): ReactNode {
           <FileTextArea
             label="Credentials as JSON"
             hint={
-              <Prose text="Supports Argon2id, bcrypt, PBKDF2 and salted SHA hashes. Entries without `policy_name` or `policy` get the policy below." />
+              <Prose text="Supports Argon2id, bcrypt, PBKDF2 and salted SHA hashes. An entry may have `certificates`, or no secret. Entries without `policy_name`, `policy` or `everything` get the permissions below." />
             }
             rows={10}
             placeholder={EXAMPLE}

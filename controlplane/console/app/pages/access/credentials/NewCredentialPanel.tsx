@@ -19,7 +19,7 @@ import { HowToConnect } from "./HowToConnect";
 
 interface Draft {
   username: string;
-  method: "secret" | "password" | "certificate";
+  method: "secret" | "password" | "certificate" | "none";
   isShort: boolean;
   password: string;
   certificate: string;
@@ -35,6 +35,11 @@ const METHODS: readonly Choice<Draft["method"]>[] = [
     label: "Client certificate",
     hint: "For mutual TLS. Self-signed certificates are supported.",
   },
+  {
+    value: "none",
+    label: "No secret",
+    hint: "Gives permissions and labels to the device that proves this name through an authority, issuer or webhook.",
+  },
 ];
 
 export function NewCredentialPanel(): ReactNode {
@@ -49,7 +54,7 @@ export function NewCredentialPanel(): ReactNode {
             The credential <Mono text={created.username} wraps /> is ready.
           </p>
           {created.secret && <SecretOnce secret={created.secret} what="the secret" />}
-          <HowToConnect credential={created} />
+          {hasProof(created) && <HowToConnect credential={created} />}
           <Button variant="primary" className="w-fit" onClick={close}>
             Done
           </Button>
@@ -59,6 +64,10 @@ export function NewCredentialPanel(): ReactNode {
       )}
     </Panel>
   );
+}
+
+function hasProof({ secrets, passwords = [], certificates = [] }: CredentialWithSecret): boolean {
+  return secrets.length + passwords.length + certificates.length > 0;
 }
 
 function NewCredentialForm(props: {
@@ -113,6 +122,7 @@ function requestOf({ username, method, isShort, password, certificate, policy, l
     ...(method === "secret" && isShort && { secret_form: "short" }),
     ...(method === "password" && { password }),
     ...(method === "certificate" && { certificates: [withoutPrivateKeys(certificate).trim()] }),
+    ...(method === "none" && { secret: false }),
     ...policyMembers(policy),
     labels: labelsOf(labels),
   };

@@ -28,9 +28,8 @@ export function readImport(text: string, fallback: HasPolicy): ImportedCredentia
     );
   }
   return list.map((entry: unknown, index) => {
-    if (!isCredential(entry))
-      throw refuse(`Entry ${index + 1} needs the string fields "username" and "password_hash".`);
-    return entry.policy || entry.policy_name ? entry : { ...entry, ...fallback };
+    if (!isCredential(entry)) throw refuse(`Entry ${index + 1} needs the string field "username".`);
+    return entry.policy || entry.policy_name || entry.everything ? entry : { ...entry, ...fallback };
   });
 }
 
@@ -49,5 +48,5 @@ function memberTitle(pointer: string): string {
 
 /** The API judges the other members. */
 function isCredential(entry: unknown): entry is ImportedCredential {
-  return isRecord(entry) && typeof entry.username === "string" && typeof entry.password_hash === "string";
+  return isRecord(entry) && typeof entry.username === "string";
 }

@@ -28,7 +28,7 @@ export function providerRequestOf(draft: ProviderDraft): IdentityProviderPut {
     issuer: draft.issuer.trim(),
     client_id: draft.client_id.trim(),
     client_secret: draft.client_secret,
-    organization: draft.organization.trim() || undefined,
+    organization: draft.organization.trim(),
     hosted_domains: linesOf(draft.hosted_domains.toLowerCase()),
     trust_email: draft.trust_email,
   };
