@@ -26,7 +26,8 @@ async fn a_customer_works_with_the_command_line_and_the_generated_methods() {
 /// The page has created the tenant `shop` with the credential `007`.
 async fn generated_methods(client: &Client) {
     let api = client.api();
-    let new = NewCredential::new("a/..");
+    let mut new = NewCredential::new("a/..");
+    new.everything = true;
     let create = || {
         api.create_credential("shop", &new)
             .idempotency_key("once")

@@ -3,7 +3,7 @@ import type { SharedPolicy } from "tessera-sdk";
 import { useTenant } from "../../api/context";
 import { useRead } from "../../api/read";
 import { FieldGroup, FieldNotes } from "../../ui/Field";
-import { useFieldErrors } from "../../ui/Form";
+import { useClearError, useFieldErrors } from "../../ui/Form";
 import { SelectField } from "../../ui/fields";
 import { Loaded, Skeleton } from "../../ui/Loaded";
 import { Segments } from "../../ui/Segments";
@@ -30,6 +30,7 @@ type Offered = readonly Pick<SharedPolicy, "name" | "statements">[];
 /** Chooses what the devices of a login may do. The shared `policies` are by default those of the page's tenant. */
 export function PolicyField({ value, onChange, policies }: Props<PolicyChoice> & { policies?: Offered }): ReactNode {
   const notes = useId();
+  const clearError = useClearError();
   const name = { value: value.name, onChange: (chosen: string) => onChange({ ...value, name: chosen }) };
   const hint = value.source === "everything" && "Devices can publish and subscribe to every topic in this tenant.";
   const isMissing = useFieldErrors(value.source === "unchosen" ? "/policy" : undefined).length > 0;
@@ -40,7 +41,10 @@ export function PolicyField({ value, onChange, policies }: Props<PolicyChoice> &
           label="Policy type"
           choices={SOURCES}
           value={value.source}
-          onChange={(source) => onChange({ ...value, source })}
+          onChange={(source) => {
+            clearError();
+            onChange({ ...value, source });
+          }}
         />
         {isMissing && <FieldNotes id={notes} error="Choose what its devices may do." />}
       </FieldGroup>
