@@ -99,7 +99,7 @@ async fn open(url: String) -> Store {
         url,
         connections_max: 2,
         timeout: Duration::from_secs(60),
-        server_key: crate::rig::Rig::server_key(),
+        server_key: Rig::server_key(),
     };
     Store::open(options).await.unwrap()
 }

@@ -16,7 +16,7 @@ pub(crate) async fn store(rig: &Rig) -> Store {
         url: rig.database.url(),
         connections_max: 2,
         timeout: Duration::from_secs(60),
-        server_key: crate::rig::Rig::server_key(),
+        server_key: Rig::server_key(),
     };
     Store::open(options).await.unwrap()
 }
@@ -120,7 +120,7 @@ async fn an_address_cannot_ask_for_a_role_that_row_security_does_not_bind() {
         url: format!("{}&options=-c%20role%3Dtessera", rig.database.url()),
         connections_max: 1,
         timeout: Duration::from_secs(60),
-        server_key: crate::rig::Rig::server_key(),
+        server_key: Rig::server_key(),
     };
     // Opening verifies it: as the superuser `tessera` it would be refused.
     assert!(Store::open(options).await.is_ok());
