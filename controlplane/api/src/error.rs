@@ -209,6 +209,7 @@ impl From<StoreError> for ApiError {
                     "the request conflicted with a concurrent change and was not applied; try again",
                 )
             }
+            StoreError::UpgradeNeeded(_) => Self::new(ErrorCode::UpgradeNeeded, error.to_string()),
             StoreError::Defect(_) | StoreError::Corrupt(_) => {
                 tracing::error!(%error, "a statement that should pass did not");
                 Self::internal()

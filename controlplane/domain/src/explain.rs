@@ -87,6 +87,10 @@ pub fn explain(policy: &Policy, access: &AccessRequest<'_>) -> Explanation {
             "this statement denies it, and a deny overrides any allow",
             Some(at),
         ),
+        Verdict::NotAllowed if access.action == Action::Connect => (
+            "statements allow connecting only with other client IDs",
+            None,
+        ),
         Verdict::NotAllowed if misses_own_level(statements, access.username) => (
             "no statement allows it; `{username}` matches nothing for a name with `+`, `#` or `/`",
             None,
@@ -147,7 +151,11 @@ fn nearest(statements: &[Statement], access: &AccessRequest<'_>) -> Option<usize
     let allowing = statements
         .iter()
         .enumerate()
-        .filter(|(_, one)| one.effect == Effect::Allow);
+        .filter(|(_, one)| one.effect == Effect::Allow)
+        // Client identifiers and topics have nothing in common.
+        .filter(|(_, one)| {
+            one.actions.contains(&Action::Connect) == (access.action == Action::Connect)
+        });
     let score = |one: &Statement| {
         let levels = one.topics.iter().map(|topic| common(topic, access));
         let has_action = one.actions.contains(&access.action);

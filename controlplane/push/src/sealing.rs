@@ -53,9 +53,9 @@ mod tests {
     use tessera_tenancy::{
         Action, CertificateFingerprint, ChangeBody, CredentialId, CredentialRecord,
         CredentialSecret, Effect, FrameUse, GeneratedSecret, LIMITS, LimitValues, ObjectId,
-        PasswordHash, Policy, PolicyError, QueueOverflow, Revision, ScramKeys, SecretDigest,
-        SecretKind, SharedSubscriptionStrategy, Statement, Statements, TenantId, TenantObject,
-        TenantRecord, TenantSettings, TenantStatus, divide_into_frames,
+        OrganizationId, PasswordHash, Policy, PolicyError, Precedence, QueueOverflow, Revision,
+        ScramKeys, SecretDigest, SecretKind, SharedSubscriptionStrategy, Statement, Statements,
+        TenantId, TenantObject, TenantRecord, TenantSettings, TenantStatus, divide_into_frames,
         object::{EventWebhook, WebhookFormat, WebhookHeaders, WebhookSecret},
     };
 
@@ -99,6 +99,10 @@ mod tests {
         };
         let password = format!("${}", "a".repeat(PasswordHash::LEN_MAX - 1));
         let certificate = CertificateFingerprint::from_bytes([255; 32]);
+        let latest = Precedence {
+            since: u64::MAX,
+            organization: Some(OrganizationId::from_bytes([255; 16])),
+        };
         [
             change(&ChangeBody::Tenant(TenantRecord {
                 slug: "a".repeat(63).parse().unwrap(),
@@ -121,6 +125,9 @@ mod tests {
                     policy: largest_policy(),
                     passwords: vec![password.parse().unwrap(); CredentialRecord::PASSWORDS_MAX],
                     certificates: vec![certificate; CredentialRecord::CERTIFICATES_MAX],
+                    precedences: [0, 1]
+                        .map(|byte| (CertificateFingerprint::from_bytes([byte; 32]), latest))
+                        .into(),
                     integration: true,
                     labels: (0..16)
                         .map(|at| (format!("l{at}"), "\"".repeat(128)))
@@ -131,7 +138,7 @@ mod tests {
                 id: ObjectId::from_bytes([255; 16]),
                 object: TenantObject::EventWebhook(EventWebhook {
                     name: "a".repeat(63).parse().unwrap(),
-                    url: "u".repeat(TenantObject::JSON_BYTES_MAX),
+                    url: "u".repeat(TenantObject::JSON_BYTES_MAX + Precedence::JSON_BYTES_MAX),
                     secret: WebhookSecret::new(String::new()),
                     events: Vec::new(),
                     headers: WebhookHeaders::default(),

@@ -15,6 +15,11 @@ pub enum StoreError {
     /// A stored value cannot be read. No version of this program wrote it so.
     #[error("a stored value is not well formed: {0}")]
     Corrupt(&'static str),
+    /// Nodes could not store this part of a change yet.
+    #[error(
+        "{0} is not available until the operator has finished the upgrade by raising the cluster's level"
+    )]
+    UpgradeNeeded(&'static str),
 }
 
 /// SQLSTATEs, or classes of them, after which the same statement may pass later: connection

@@ -65,6 +65,7 @@ impl From<sqlx::migrate::MigrateError> for MigrateError {
             // Such as a deadlock with a control plane that still serves: another attempt may pass.
             passing @ (StoreError::Unavailable(_)
             | StoreError::Conflict(_)
+            | StoreError::UpgradeNeeded(_)
             | StoreError::Corrupt(_)) => Self::Store(passing),
         }
     }

@@ -112,7 +112,8 @@ impl Config {
                     .collect()
             }
             TenantName::Hint(hint) => {
-                self.try_tenants_by_hint(*hint, LoginHint::CANDIDATES_MAX + 1)
+                let found = self.try_tenants_by_hint(*hint, LoginHint::CANDIDATES_MAX)?;
+                Ok(found.into_iter().map(|(_, tenant)| tenant).collect())
             }
         })
     }

@@ -170,8 +170,8 @@ impl<'a> Draft<'a> {
                 self.delete(keys::key_id(self.bank, secret.key_id));
             }
         }
-        for hint in LoginHint::of_credential(record) {
-            self.delete(keys::hint(self.bank, hint, tenant, id.as_bytes()));
+        for key in keys::certificate_rows(self.bank, (tenant, id), record) {
+            self.delete(key);
         }
         Ok(())
     }
@@ -277,14 +277,14 @@ impl<'a> Draft<'a> {
         }
         for certificate in &record.certificates {
             let hint = LoginHint::of_certificate(certificate);
-            if !self
-                .rows(&keys::hints_of(self.bank, hint, tenant))?
-                .is_empty()
-            {
-                let certificate = *certificate;
-                return Err(InvalidChange::CertificateTaken { certificate }.into());
+            for of_tenant in [keys::hints_of, keys::certificates_of] {
+                if !self.rows(&of_tenant(self.bank, hint, tenant))?.is_empty() {
+                    let certificate = *certificate;
+                    return Err(InvalidChange::CertificateTaken { certificate }.into());
+                }
             }
-            let key = keys::hint(self.bank, hint, tenant, id.as_bytes());
+        }
+        for key in keys::certificate_rows(self.bank, (tenant, id), record) {
             self.put(key, Vec::new());
         }
         let encoded = rows::encode_credential(record);

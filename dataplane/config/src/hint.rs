@@ -21,7 +21,7 @@ pub enum HintedTenant {
 }
 
 impl LoginHint {
-    /// Tenants with the same hint that a login tries. With more, the device must name its tenant.
+    /// Tenants with the same hint that a login tries: the earliest. The devices of later ones must name their tenant.
     pub const CANDIDATES_MAX: usize = 16;
 
     /// The claim `iss` of a token.
@@ -32,6 +32,11 @@ impl LoginHint {
     /// The issuer that a certificate names: SHA-256 of the name in DER form.
     pub fn of_certificate_issuer(name: &CertificateFingerprint) -> Self {
         Self::new(b"certificate issuer", name.as_bytes())
+    }
+
+    /// The key of that issuer: SHA-256 of its identifier.
+    pub fn of_authority_key(key_id: &CertificateFingerprint) -> Self {
+        Self::new(b"authority key", key_id.as_bytes())
     }
 
     /// A certificate that a credential accepts.
@@ -48,18 +53,20 @@ impl LoginHint {
         &self.0
     }
 
-    /// The hint that devices of an object show.
-    pub(crate) fn of_object(object: &TenantObject) -> Option<Self> {
+    /// The hints that devices of an object show.
+    pub(crate) fn of_object(object: &TenantObject) -> Vec<Self> {
         match object {
-            TenantObject::TokenIssuer(issuer) => Some(Self::of_token_issuer(&issuer.issuer)),
+            TenantObject::TokenIssuer(issuer) => vec![Self::of_token_issuer(&issuer.issuer)],
             TenantObject::CertificateAuthority(authority) => {
-                Some(Self::of_certificate_issuer(&authority.subject))
+                let by_key = authority.key_id.iter().map(Self::of_authority_key);
+                let by_name = Self::of_certificate_issuer(&authority.subject);
+                by_key.chain([by_name]).collect()
             }
-            TenantObject::CustomDomain(domain) => Some(Self::of_server_name(domain.host.as_str())),
+            TenantObject::CustomDomain(domain) => vec![Self::of_server_name(domain.host.as_str())],
             TenantObject::Policy(_)
             | TenantObject::LoginWebhook(_)
             | TenantObject::EventWebhook(_)
-            | TenantObject::Ban(_) => None,
+            | TenantObject::Ban(_) => Vec::new(),
         }
     }
 

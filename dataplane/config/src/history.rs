@@ -153,9 +153,11 @@ fn names_in(body: &ChangeBody) -> Vec<TenantName> {
                 .chain(LoginHint::of_credential(record).map(TenantName::Hint))
                 .collect()
         }
-        ChangeBody::Object { object, .. } => {
-            Vec::from_iter(LoginHint::of_object(object).map(TenantName::Hint))
-        }
+        ChangeBody::Object { object, .. } => Vec::from_iter(
+            LoginHint::of_object(object)
+                .into_iter()
+                .map(TenantName::Hint),
+        ),
         ChangeBody::TenantRemoved
         | ChangeBody::CredentialRemoved { .. }
         | ChangeBody::ObjectRemoved { .. } => Vec::new(),

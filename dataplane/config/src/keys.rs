@@ -20,12 +20,19 @@
 //! | former credential | its own | credential (16) | credential record without secrets |
 //! | object | its own | object (16) | object |
 //! | hint | nobody's | hint (16) · tenant (16) · credential or object (16) | nothing |
+//! | ordered hint | nobody's | hint (16) · since (8) · tenant (16) · credential or object (16) | nothing |
+//! | certificate | nobody's | hint (16) · tenant (16) · credential (16) | nothing |
+//!
+//! What has a precedence has the last two in place of a hint, so that no later registration hides an earlier one.
 //!
 //! A tenant's own rows begin with its id. Rows that find tenants cannot; they begin with sixteen
 //! zeros, an id that no tenant has. A variable part stands last, so no key is another's prefix by
 //! accident: all the parts before it are of fixed length.
 
-use tessera_tenancy::{CredentialId, DeviceUsername, KeyId, ObjectId, TenantId, TenantSlug};
+use tessera_tenancy::{
+    CredentialId, CredentialRecord, DeviceUsername, KeyId, ObjectId, Precedence, TenantId,
+    TenantSlug,
+};
 
 use crate::hint::LoginHint;
 
@@ -84,6 +91,8 @@ pub(crate) enum Kind {
     IssuerKeys = 12,
     Restores = 13,
     Spread = 14,
+    OrderedHint = 15,
+    Certificate = 16,
 }
 
 /// Stands where a bank would.
@@ -222,10 +231,55 @@ pub(crate) fn hint(bank: Bank, hint: LoginHint, tenant: TenantId, found: &[u8; 1
     key
 }
 
-/// The tenant and what the hint finds there, from the key of a hint.
-pub(crate) fn found_by_hint(key: &[u8]) -> Option<(TenantId, [u8; 16])> {
-    let (tenant, found) = key.get(HEAD_LEN + 16..)?.split_first_chunk()?;
-    Some((TenantId::from_bytes(*tenant), found.try_into().ok()?))
+/// Before every tenant that knows a hint with a precedence, the earliest first.
+pub(crate) fn ordered_hints(bank: Bank, hint: LoginHint) -> Vec<u8> {
+    with(NOBODY, bank, Kind::OrderedHint, hint.as_bytes())
+}
+
+/// The row by which a hint finds a credential or an object among all tenants.
+pub(crate) fn indexed_hint(
+    bank: Bank,
+    (hint, precedence): (LoginHint, Option<Precedence>),
+    tenant: TenantId,
+    found: &[u8; 16],
+) -> Vec<u8> {
+    let Some(Precedence { since, .. }) = precedence else {
+        return self::hint(bank, hint, tenant, found);
+    };
+    let first = ordered_hints(bank, hint);
+    [&first, &since.to_be_bytes()[..], tenant.as_bytes(), found].concat()
+}
+
+/// Before the credential of a tenant that has a certificate with a precedence.
+pub(crate) fn certificates_of(bank: Bank, hint: LoginHint, tenant: TenantId) -> Vec<u8> {
+    let rest = [&hint.as_bytes()[..], tenant.as_bytes()].concat();
+    with(NOBODY, bank, Kind::Certificate, &rest)
+}
+
+/// The rows by which the certificates of a credential find it.
+pub(crate) fn certificate_rows(
+    bank: Bank,
+    (tenant, id): (TenantId, CredentialId),
+    record: &CredentialRecord,
+) -> impl Iterator<Item = Vec<u8>> {
+    record.certificates.iter().flat_map(move |certificate| {
+        let hint = LoginHint::of_certificate(certificate);
+        let precedence = record.precedences.get(certificate).copied();
+        let own = |_| [&certificates_of(bank, hint, tenant), &id.as_bytes()[..]].concat();
+        let indexed = indexed_hint(bank, (hint, precedence), tenant, id.as_bytes());
+        precedence.map(own).into_iter().chain([indexed])
+    })
+}
+
+/// From any such key: since when the hint is registered, by which tenant, and what it finds there.
+pub(crate) fn found_by_hint(key: &[u8]) -> Option<(u64, TenantId, [u8; 16])> {
+    let (rest, found) = key.get(HEAD_LEN + 16..)?.split_last_chunk()?;
+    let (since, tenant) = rest.split_last_chunk()?;
+    let since = match since {
+        [] => 0,
+        since => u64::from_be_bytes(since.try_into().ok()?),
+    };
+    Some((since, TenantId::from_bytes(*tenant), *found))
 }
 
 fn with(tenant: TenantId, bank: Bank, of: Kind, rest: &[u8]) -> Vec<u8> {

@@ -1,6 +1,6 @@
 //! Lookups of what tenants have besides their credentials, and of what a device's token or certificate finds.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::ops::ControlFlow;
 use std::sync::{Arc, LazyLock};
 
@@ -51,30 +51,42 @@ impl Config {
 
     /// Which tenant knows what a device shows. It reads the disk.
     pub fn tenant_by_hint(&self, hint: LoginHint) -> HintedTenant {
-        match self.tenants_by_hint(hint, 2)[..] {
+        match self.tenants_by_hints([hint], 2)[..] {
             [] => HintedTenant::None,
             [tenant] => HintedTenant::One(tenant),
             [_, _, ..] => HintedTenant::Several,
         }
     }
 
-    /// The tenants that know what a device shows, in the order of their ids, but not more than `max`.
-    pub fn tenants_by_hint(&self, hint: LoginHint, max: usize) -> Vec<TenantId> {
-        self.answered(self.try_tenants_by_hint(hint, max))
-            .unwrap_or_default()
+    /// At most `max` tenants that know any of these hints, the earliest first. Of each hint, only the first
+    /// [`LoginHint::CANDIDATES_MAX`] count.
+    pub fn tenants_by_hints(
+        &self,
+        hints: impl IntoIterator<Item = LoginHint>,
+        max: usize,
+    ) -> Vec<TenantId> {
+        let each = max.min(LoginHint::CANDIDATES_MAX);
+        let read = |hint| self.answered(self.try_tenants_by_hint(hint, each));
+        let mut found = Vec::from_iter(hints.into_iter().filter_map(read).flatten());
+        found.sort_unstable();
+        let mut seen = BTreeSet::new();
+        let tenants = found.into_iter().map(|(_, tenant)| tenant);
+        tenants.filter(|one| seen.insert(*one)).take(max).collect()
     }
 
+    /// The first `max` tenants that know a hint, and since when.
     pub(crate) fn try_tenants_by_hint(
         &self,
         hint: LoginHint,
         max: usize,
-    ) -> Result<Vec<TenantId>, DiskError> {
+    ) -> Result<Vec<(u64, TenantId)>, DiskError> {
         let mut read_max = max.max(1);
         loop {
             let hinted = self.read_stable(|bank| self.read_hinted(bank, hint, read_max))?;
             // The rows of a removed tenant stay until they are swept. One that cannot be read counts, or another tenant
             // would seem to be the only one.
-            let may_exist = |tenant: &TenantId| !matches!(self.known(*tenant), Ok(None));
+            let may_exist =
+                |(_, tenant): &(u64, TenantId)| !matches!(self.known(*tenant), Ok(None));
             let found = Vec::from_iter(hinted.iter().copied().filter(may_exist).take(max));
             if found.len() == max || hinted.len() < read_max {
                 return Ok(found);
@@ -89,24 +101,26 @@ impl Config {
         bank: Bank,
         hint: LoginHint,
         max: usize,
-    ) -> Result<Vec<TenantId>, DiskError> {
-        let mut found = Vec::new();
-        let is_damaged = self.scan_hints(&keys::hints(bank, hint), |tenant, _| {
-            if found.last() != Some(&tenant) {
-                found.push(tenant);
+    ) -> Result<Vec<(u64, TenantId)>, DiskError> {
+        let (mut found, mut seen) = (Vec::new(), BTreeSet::new());
+        for prefix in [keys::hints(bank, hint), keys::ordered_hints(bank, hint)] {
+            let is_damaged = self.scan_hints(&prefix, |(since, tenant, _)| {
+                if found.len() == max {
+                    return ControlFlow::Break(());
+                }
+                if seen.insert(tenant) {
+                    found.push((since, tenant));
+                }
+                ControlFlow::Continue(())
+            })?;
+            if is_damaged {
+                return Err(rows::damaged("hint"));
             }
-            match found.len() < max {
-                true => ControlFlow::Continue(()),
-                false => ControlFlow::Break(()),
-            }
-        })?;
-        if is_damaged {
-            return Err(rows::damaged("hint"));
         }
         Ok(found)
     }
 
-    /// The credential of a tenant that accepts a client certificate. Two reads of the disk.
+    /// The credential of a tenant that accepts a client certificate. It reads the disk.
     pub fn credential_by_certificate(
         &self,
         tenant: TenantId,
@@ -116,10 +130,14 @@ impl Config {
         let hint = LoginHint::of_certificate(certificate);
         let read = self.read_stable(|bank| {
             let mut id = None;
-            self.scan_hints(&keys::hints_of(bank, hint, tenant), |_, found| {
-                id = Some(CredentialId::from_bytes(found));
-                ControlFlow::Break(())
-            })?;
+            for of_tenant in [keys::certificates_of, keys::hints_of] {
+                if id.is_none() {
+                    self.scan_hints(&of_tenant(bank, hint, tenant), |(.., found)| {
+                        id = Some(CredentialId::from_bytes(found));
+                        ControlFlow::Break(())
+                    })?;
+                }
+            }
             let Some(id) = id else { return Ok(None) };
             let record = self.read_credential(&keys::credential(tenant, bank, id))?;
             // Between the two reads the certificate may have been removed.
@@ -134,12 +152,12 @@ impl Config {
     fn scan_hints(
         &self,
         prefix: &[u8],
-        mut visit: impl FnMut(TenantId, [u8; 16]) -> ControlFlow<()>,
+        mut visit: impl FnMut((u64, TenantId, [u8; 16])) -> ControlFlow<()>,
     ) -> Result<bool, DiskError> {
         let mut is_damaged = false;
         self.disk().scan(prefix, &mut |key, _| {
-            if let Some((tenant, found)) = keys::found_by_hint(key) {
-                return visit(tenant, found);
+            if let Some(found) = keys::found_by_hint(key) {
+                return visit(found);
             }
             is_damaged = true;
             ControlFlow::Break(())

@@ -388,7 +388,7 @@ impl Listener for ConfigListener {
             ConfigChange::CredentialSet { tenant, id, record } => {
                 connections.end_old_secrets(tenant, id, record);
                 connections.rights_changed(tenant, id.into());
-                for principal in state.login.denied_with(tenant, record) {
+                for principal in state.login.namesakes(tenant, record) {
                     connections.rights_changed(tenant, principal);
                 }
             }

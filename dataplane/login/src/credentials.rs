@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use tessera_config::{Config, HintedTenant};
+use tessera_config::Config;
 use tessera_login_methods::certificate::DeviceCertificate;
 use tessera_login_methods::token::TokenError;
 use tessera_tenancy::object::TokenIssuer;
@@ -13,8 +13,9 @@ use tessera_tenancy::{
 
 use crate::find_tenant::{TenantFinder, TenantNotFound};
 use crate::identity::{Identity, LoggedIn, Mark, Proof};
-use crate::issued::Issued;
+use crate::issued::{Issued, TokenTenants};
 use crate::keys::IssuerKeys;
+use crate::namesake::{deciding_credential, principal_of, resolved};
 use crate::passwords::{Known, Passwords};
 use crate::provider::{Attempt, LoginFuture, LoginProvider, LoginRequest, Shown};
 use crate::refused::RefusedCause;
@@ -74,15 +75,15 @@ impl Credentials {
         shown: &Shown<'_>,
         attempt: &Attempt<'_>,
         finder: &TenantFinder,
-    ) -> Result<HintedTenant, Busy> {
+    ) -> Result<TokenTenants, Busy> {
         match shown {
             Shown::Token { text, issuer } => {
                 let token = (*text, issuer.as_str());
                 self.issued
-                    .tenant_of_token(token, finder.named_tenants(attempt), attempt.now_seconds)
+                    .tenant_of_token(token, finder.named_tenants(attempt), attempt)
                     .await
             }
-            Shown::Nothing | Shown::Secret(_) | Shown::Password(_) => Ok(HintedTenant::None),
+            Shown::Nothing | Shown::Secret(_) | Shown::Password(_) => Ok(TokenTenants::Unknown),
         }
     }
 
@@ -183,19 +184,6 @@ impl Credentials {
         }
     }
 
-    /// Whether a device without a credential has the user name of a credential whose policy denies `connect`.
-    pub(crate) fn is_name_denied(&self, identity: &Identity) -> bool {
-        let (tenant, Proof::Object(_)) = (identity.tenant, identity.proof) else {
-            return false;
-        };
-        let found = self.config.credential(tenant, &identity.username);
-        found.is_some_and(|(_, record)| self.denies_connect(tenant, &record))
-    }
-
-    pub(crate) fn denies_connect(&self, tenant: TenantId, record: &CredentialRecord) -> bool {
-        !resolved(&self.config, tenant, &record.policy).allows_connect()
-    }
-
     /// The device that has proved by SCRAM that it knows this secret of its credential.
     pub(crate) fn by_scram(&self, proved: &ScramProved) -> Result<LoggedIn, RefusedCause> {
         let found = self.config.credential(proved.tenant, &proved.username);
@@ -221,17 +209,21 @@ impl Credentials {
             return Ok(read(Policy::AllowAll, VariableValues::default()));
         }
         if let Proof::Object(id) = identity.proof {
-            let objects = self.config.objects(tenant);
-            let policy = objects.get(id).and_then(TenantObject::policy_of_devices);
-            let policy = resolved(
-                &self.config,
-                tenant,
-                policy.ok_or(RefusedCause::UnknownUser)?,
-            );
-            if let Some(TenantObject::TokenIssuer(issuer)) = objects.get(id) {
-                check_claims(issuer, &policy, identity.claims())?;
+            let (objects, username) = (self.config.objects(tenant), &identity.username);
+            let login = objects.get(id).ok_or(RefusedCause::UnknownUser)?;
+            let credential = deciding_credential(&self.config, tenant, login, username)?;
+            let deciding = credential.as_ref().map(|(id, _)| *id);
+            if identity.principal != principal_of(deciding, id, username) {
+                return Err(RefusedCause::LoginChanged);
             }
-            return Ok(read(policy, identity.claims()));
+            if credential.is_none() {
+                let policy = login.policy_of_devices().ok_or(RefusedCause::UnknownUser)?;
+                let policy = resolved(&self.config, tenant, policy);
+                if let TenantObject::TokenIssuer(issuer) = login {
+                    check_claims(issuer, &policy, identity.claims())?;
+                }
+                return Ok(read(policy, identity.claims()));
+            }
         }
         let found = self.config.credential(tenant, &identity.username);
         let (_, record) = found
@@ -296,9 +288,4 @@ fn check_claims(
         true => Err(TokenError::VariableClaimsChanged),
         false => Ok(()),
     }
-}
-
-/// A policy with the statements of the shared one that it may name.
-fn resolved(config: &Config, tenant: TenantId, policy: &Policy) -> Policy {
-    policy.resolved(|id| config.objects(tenant).policy(id))
 }

@@ -13,6 +13,10 @@ impl RefusedCause {
     pub const fn name(&self) -> &'static str {
         match self {
             Self::NotNamed(_) => "no_tenant",
+            Self::SeveralTenants(_) => "several_tenants",
+            Self::OtherCertificate => "other_certificate",
+            Self::ClientIdDenied => "client_id_denied",
+            Self::LoginChanged => "login_changed",
             Self::UnknownTenant => "unknown_tenant",
             Self::UnknownUser => "unknown_user",
             Self::WrongSecret => "wrong_secret",
@@ -41,14 +45,17 @@ impl RefusedCause {
         } else {
             ("this username".to_owned(), "NAME")
         };
+        let advised = |advice: &str| format!("{}. {advice}.", capital(self));
         match self {
             Self::NotNamed(NotNamed::Disagreement) => "The device's server name belongs to this tenant, but its \
              secret, token or `Host` header does not. Update the server \
              name or the credentials on the device."
                 .into(),
-            Self::NotNamed(NotNamed::Nothing) | Self::UnknownTenant => {
-                format!("{}. Set the device's username to `{tenant}.NAME`.", capital(self))
-            }
+            Self::NotNamed(NotNamed::Nothing) | Self::UnknownTenant => advised(&format!("Set the device's username to `{tenant}.NAME`")),
+            Self::SeveralTenants(_) => advised(&format!("Use this tenant's server name, or the username `{tenant}.NAME`")),
+            Self::OtherCertificate => advised("If the device is genuine, add its certificate there"),
+            Self::ClientIdDenied => advised("Set one on the device that the policy's `connect` statements allow"),
+            Self::LoginChanged => advised("The device can try again"),
             Self::UnknownUser if username.is_empty() => format!(
                 "The device sent no username. Set it to a credential's username: `{tenant}.NAME`."
             ),
@@ -60,12 +67,8 @@ impl RefusedCause {
                 "Wrong password for {who}. The secret may have been rotated or revoked. Create a new one with \
                  `tessera credential rotate {tenant} {word}`, and store it on the device."
             ),
-            Self::WrongPassword => format!(
-                "Wrong password for {who}. Update it on the device."
-            ),
-            Self::Token(error) => format!(
-                "The token was rejected: {error}. Check the tenant's token issuers, and issue a new token."
-            ),
+            Self::WrongPassword => format!("Wrong password for {who}. Update it on the device."),
+            Self::Token(error) => format!("The token was rejected: {error}. Check the tenant's token issuers, and issue a new token."),
             Self::Scram(error) => format!(
                 "SCRAM authentication failed for {who}: {error}. Create a new secret with `tessera credential rotate \
                  {tenant} {word}`, and store it on the device."
@@ -89,9 +92,7 @@ impl RefusedCause {
                 "There is no credential for {who}, and the tenant's login webhook failed: {error}. Check the \
                  webhook's URL and its server."
             ),
-            Self::OtherUsername | Self::OtherClientId => {
-                format!("{}. Update it on the device.", capital(self))
-            }
+            Self::OtherUsername | Self::OtherClientId => advised("Update it on the device"),
             Self::NothingShown => format!(
                 "The device sent no password, and no certificate that the tenant accepts. Store a secret in the device: \
                  `tessera credential rotate {tenant} {word}` creates one. If the device has a certificate: the port must \

@@ -1,25 +1,25 @@
 //! Finds the tenant that a device names, in the configuration.
 
+mod certificate;
 mod copy;
 
 use std::borrow::Cow;
-use std::collections::BTreeSet;
 use std::sync::Arc;
 
-use tessera_config::{Config, HintedTenant, LoginHint};
-use tessera_login_methods::certificate::{CHAIN_LEN_MAX, DeviceCertificate};
+use tessera_config::{Config, LoginHint};
 use tessera_tenancy::{
     CredentialId, CredentialRecord, DeviceUsername, GeneratedSecret, TenantId, TenantRecord,
     TenantSlug,
 };
 
+use self::certificate::Search;
 pub use self::copy::TenantCopier;
 use crate::identity::{Identity, Proof, has_key};
-use crate::issued::{CANDIDATES_MAX, NamedTenants, authority_of};
+use crate::issued::{NamedTenants, TokenTenants};
 use crate::provider::{Attempt, LoginRequest, Shown};
 use crate::refused::RefusedCause;
-use crate::signatures::SignatureChecks;
 use crate::tenant_names::{Named, TenantNames, slug_in_server_name};
+use crate::webhook::is_asked_about;
 use crate::work::Work;
 
 /// Finds the tenant of a device from its server name, certificate, token, secret or user name.
@@ -87,7 +87,7 @@ impl TenantFinder {
         &self,
         attempt: &Attempt<'a>,
         shown: &mut Shown<'a>,
-        by_token: HintedTenant,
+        by_token: TokenTenants,
         work: Option<&Work>,
     ) -> Result<FoundTenant<'a>, TenantNotFound<'a>> {
         let username = attempt.username.unwrap_or_default();
@@ -97,48 +97,49 @@ impl TenantFinder {
             username,
             ..TenantNames::default()
         };
-        let by_password = match &*shown {
-            Shown::Nothing | Shown::Password(_) => None,
-            Shown::Secret(secret) => {
+        let mut tenants = match (&*shown, by_token) {
+            (Shown::Secret(secret), _) => {
                 if let Some(found) = self.named_owner(&names, secret) {
                     return Ok(found);
                 }
                 let owner = self.config.credential_by_key_id(secret.key_id());
-                let owner = owner.and_then(|(tenant, ..)| self.config.tenant(tenant));
                 if owner.is_none() && secret.is_short() {
                     *shown = Shown::Password(attempt.password.unwrap_or_default());
                 }
-                owner
+                Vec::from_iter(owner.map(|(tenant, ..)| tenant))
             }
-            Shown::Token { .. } => {
-                if by_token == HintedTenant::None {
-                    *shown = Shown::Password(attempt.password.unwrap_or_default());
-                }
-                self.only(by_token)
+            (Shown::Token { .. }, TokenTenants::Known(tenants)) => tenants,
+            (Shown::Token { .. }, TokenTenants::Unknown) => {
+                *shown = Shown::Password(attempt.password.unwrap_or_default());
+                Vec::new()
             }
+            (Shown::Nothing | Shown::Password(_), _) => Vec::new(),
         };
-        let by_password = by_password.as_deref().map(slug_of);
-        match shown {
-            Shown::Token { .. } => names.token_issuer = by_password,
-            Shown::Nothing | Shown::Password(_) | Shown::Secret(_) => names.key_id = by_password,
+        let (mut owner, mut is_complete) = (self.only(&tenants), true);
+        // Behind a server name, what other tenants have registered does not count.
+        if owner.is_none()
+            && names.server_names.is_empty()
+            && !attempt.peer.certificates().is_empty()
+        {
+            let search = self.search(attempt, work);
+            if matches!(shown, Shown::Nothing) {
+                let found = search.tenants().await;
+                (is_complete, tenants) = (found.is_ok(), found.unwrap_or_default());
+                owner = self.only(&tenants);
+            } else {
+                let found = search.issuing_tenants().await;
+                is_complete = found.is_ok();
+                let issuing = self.only(&found.unwrap_or_default());
+                owner = issuing.filter(|one| !self.is_user_elsewhere(&names, one));
+            }
         }
-        let (by_certificate, is_complete) = match shown {
-            // Behind a server name, what other tenants have registered does not count.
-            _ if !names.server_names.is_empty() => (None, true),
-            Shown::Nothing => self.tenant_of_certificate(attempt, shown, work).await,
-            // A certificate must not keep a right password from its tenant.
-            _ if by_password.is_some() => (None, true),
-            Shown::Password(_) | Shown::Secret(_) | Shown::Token { .. } => {
-                let (issuing, is_complete) = self.tenant_of_certificate(attempt, shown, work).await;
-                (
-                    issuing.filter(|one| !self.is_user_elsewhere(&names, one)),
-                    is_complete,
-                )
+        names.proof = owner.as_deref().map(slug_of);
+        self.look_up(&names).map_err(|mut not_found| {
+            if tenants.len() > 1 {
+                not_found.cause = RefusedCause::SeveralTenants(tenants);
             }
-        };
-        names.certificate = by_certificate.as_deref().map(slug_of);
-        let found = self.look_up(&names);
-        found.map_err(|not_found| not_found.or_busy(is_complete))
+            not_found.or_busy(is_complete)
+        })
     }
 
     fn look_up<'a>(
@@ -221,8 +222,10 @@ impl TenantFinder {
         if let Some(slug) = domain.and_then(|domain| slug_in_server_name(name, domain)) {
             return Some(slug.into());
         }
-        let owner = self.config.tenant_by_hint(LoginHint::of_server_name(name));
-        Some(self.only(owner)?.slug.to_string().into())
+        let owners = self
+            .config
+            .tenants_by_hints([LoginHint::of_server_name(name)], 2);
+        Some(self.only(&owners)?.slug.to_string().into())
     }
 
     fn tenant(&self, slug: &str) -> Option<(TenantId, Arc<TenantRecord>)> {
@@ -254,93 +257,54 @@ impl TenantFinder {
         (is_owner && !self.config.is_being_erased(found.tenant)).then_some(found)
     }
 
-    /// Whether the user name alone names a credential, and none of the tenant that has issued the device's certificate.
+    /// Whether a password is more likely meant for the tenant before the dot of the user name than for the one that has issued the
+    /// device's certificate.
     fn is_user_elsewhere(&self, names: &TenantNames<'_, '_>, issuing: &TenantRecord) -> bool {
+        let fit = |names: &TenantNames<'_, '_>| {
+            let named = names.tenant().ok()?;
+            let (tenant, _) = self.tenant(named.tenant)?;
+            Some(password_fit(&self.config, tenant, named.username))
+        };
         let with_certificate = TenantNames {
-            certificate: Some(slug_of(issuing)),
+            proof: Some(slug_of(issuing)),
             ..names.clone()
         };
-        self.with_credential(&with_certificate).is_none() && self.with_credential(names).is_some()
+        fit(names) > fit(&with_certificate)
     }
 
-    /// The only tenant that knows the device's certificate or who issued it.
-    ///
-    /// Any tenant may register any certificate, and an authority with any name. That must not keep a device from its own
-    /// tenant. So if several tenants know the certificate, or the device logs in with a password, an authority counts only
-    /// if it has really issued the certificate. `false`: some authorities could not be tried now.
-    async fn tenant_of_certificate(
-        &self,
-        attempt: &Attempt<'_>,
-        shown: &Shown<'_>,
-        work: Option<&Work>,
-    ) -> (Option<Arc<TenantRecord>>, bool) {
-        let chain = attempt.peer.certificates().iter().take(CHAIN_LEN_MAX);
-        let chain = Vec::from_iter(chain.map_while(|der| DeviceCertificate::read(der).ok()));
-        let Some(own) = chain.first() else {
-            return (None, true);
-        };
-        let own = LoginHint::of_certificate(&own.fingerprint);
-        let has_password = !matches!(shown, Shown::Nothing);
-        let own = (!has_password).then_some(own);
-        let issuers = chain
-            .iter()
-            .map(|one| LoginHint::of_certificate_issuer(&one.issuer));
-        let issuers: Vec<_> = issuers.collect();
-        let of_own = own.map_or(HintedTenant::None, |hint| self.config.tenant_by_hint(hint));
-        let of_issuers = issuers.iter().map(|hint| self.config.tenant_by_hint(*hint));
-        let owner = of_issuers.fold(of_own, both);
-        if !has_password && owner != HintedTenant::Several {
-            return (self.only(owner), true);
+    fn search<'a>(&'a self, attempt: &'a Attempt<'a>, work: Option<&'a Work>) -> Search<'a> {
+        Search {
+            config: &self.config,
+            attempt,
+            by_username: self.named_tenants(attempt).by_username,
+            work,
         }
-        let (issued, is_complete) =
-            Box::pin(self.tenant_of_authority(&issuers, attempt, work)).await;
-        // A tenant that was not tried may have issued it too. Then only the user name decides, unless a password proves the tenant.
-        let found = self.only(both(of_own, issued));
-        (found.filter(|_| is_complete || has_password), is_complete)
     }
 
-    /// The only tenant with an authority that has issued a certificate, and whether all of them could be tried.
-    async fn tenant_of_authority(
-        &self,
-        issuers: &[LoginHint],
-        attempt: &Attempt<'_>,
-        work: Option<&Work>,
-    ) -> (HintedTenant, bool) {
-        let named = |hint: &LoginHint| self.config.tenants_by_hint(*hint, CANDIDATES_MAX + 1);
-        let candidates: BTreeSet<TenantId> = issuers.iter().flat_map(named).collect();
-        if candidates.len() > CANDIDATES_MAX {
-            return (HintedTenant::Several, true);
-        }
-        let (mut signer, mut is_complete) = (HintedTenant::None, true);
-        for (at, tenant) in candidates.into_iter().enumerate() {
-            if at > 0 && work.is_some() {
-                tokio::task::yield_now().await;
-            }
-            let objects = self.config.objects(tenant);
-            match authority_of(&objects, attempt, SignatureChecks::new(work, None)).await {
-                Ok(_) => signer = both(signer, HintedTenant::One(tenant)),
-                Err(cause) => is_complete &= cause != RefusedCause::Busy,
-            }
-        }
-        (signer, is_complete)
-    }
-
-    fn only(&self, owner: HintedTenant) -> Option<Arc<TenantRecord>> {
-        match owner {
-            HintedTenant::One(tenant) => self.config.tenant(tenant),
-            HintedTenant::None | HintedTenant::Several => None,
+    fn only(&self, tenants: &[TenantId]) -> Option<Arc<TenantRecord>> {
+        match tenants {
+            [tenant] => self.config.tenant(*tenant),
+            [] | [_, _, ..] => None,
         }
     }
 }
 
-/// Who is named by two hints.
-fn both(one: HintedTenant, other: HintedTenant) -> HintedTenant {
-    if one == HintedTenant::None {
-        other
-    } else if other == HintedTenant::None || one == other {
-        one
+/// What a tenant has to check a password for a user name with. The most exact is the greatest.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+pub(crate) enum PasswordFit {
+    None,
+    Webhook,
+    Credential,
+}
+
+pub(crate) fn password_fit(config: &Config, tenant: TenantId, username: &str) -> PasswordFit {
+    let name = username.parse().ok();
+    if is_asked_about(config, tenant, username) {
+        PasswordFit::Webhook
+    } else if name.is_some_and(|name| config.credential(tenant, &name).is_some()) {
+        PasswordFit::Credential
     } else {
-        HintedTenant::Several
+        PasswordFit::None
     }
 }
 

@@ -6,13 +6,18 @@
 use tessera_config::{Config, MessageWriter};
 use tessera_tenancy::{CredentialId, ObjectType, PrincipalId, SessionHandover};
 
-use crate::identity::Identity;
+use crate::identity::{Identity, Proof};
 
 /// Whether `device` may take over a session of `owner`, which is another principal.
 pub(crate) fn is_allowed(config: &Config, device: &Identity, owner: PrincipalId) -> bool {
     let Some(tenant) = config.tenant(device.tenant) else {
         return false;
     };
+    // A credential has begun to give the same login its rights.
+    if matches!(device.proof, Proof::Object(login) if owner == PrincipalId::of_object(login, &device.username))
+    {
+        return true;
+    }
     let are_trusted = match tenant.settings.effective().session_handover {
         SessionHandover::SameLogin => false,
         SessionHandover::AllLogins => true,
@@ -20,7 +25,7 @@ pub(crate) fn is_allowed(config: &Config, device: &Identity, owner: PrincipalId)
             // The login of the owner is often deleted by now. Nothing says what it was, and it cannot come back.
             let objects = config.objects(device.tenant);
             objects.iter().all(|(id, object)| {
-                let is_involved = owner.is_of_object(id) || device.principal.is_of_object(id);
+                let is_involved = owner.is_of_object(id) || device.proof == Proof::Object(id);
                 !is_involved || object.object_type() == ObjectType::CertificateAuthority
             })
         }

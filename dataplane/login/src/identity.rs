@@ -49,7 +49,7 @@ pub enum Proof {
     Password(Mark),
     /// A certificate that its credential accepts.
     Certificate(Mark),
-    /// A token of this issuer, or a certificate of this authority. There is no credential.
+    /// A token of this issuer, a certificate of this authority, or a password that this webhook has accepted.
     Object(ObjectId),
     /// Nothing: the control plane publishes for a caller of the REST API. It may do everything in the tenant.
     Api,
@@ -91,7 +91,12 @@ impl LoggedIn {
         matches!(self.policy, Policy::AllowAll) && self.identity.token.is_none()
     }
 
-    /// Whether it may connect.
+    /// Whether it may connect with this client identifier.
+    pub fn may_connect_as(&self, client_id: &[u8]) -> bool {
+        self.may(Action::Connect, client_id, &[])
+    }
+
+    /// Whether it may connect with any.
     pub(crate) fn may_connect(&self) -> bool {
         let of_token = self.identity.token_statements();
         self.policy.allows_connect() && of_token.is_none_or(Statements::allows_connect)
@@ -99,14 +104,19 @@ impl LoggedIn {
 }
 
 impl Identity {
-    /// The credential that it has logged in with, if it has one.
-    pub const fn credential(&self) -> Option<CredentialId> {
-        match self.proof {
-            Proof::Secret(_) | Proof::Password(_) | Proof::Certificate(_) => {
-                Some(CredentialId::from_bytes(*self.principal.as_bytes()))
-            }
-            Proof::Object(_) | Proof::Api => None,
-        }
+    /// The credential whose rights it has, if there is one.
+    pub fn credential(&self) -> Option<CredentialId> {
+        let has_credential = match self.proof {
+            Proof::Secret(_) | Proof::Password(_) | Proof::Certificate(_) => true,
+            Proof::Object(login) => !self.principal.is_of_object(login),
+            Proof::Api => false,
+        };
+        has_credential.then(|| CredentialId::from_bytes(*self.principal.as_bytes()))
+    }
+
+    /// Whether it has this client identifier before all other logins: that is the name of its credential.
+    pub fn owns(&self, client_id: &[u8]) -> bool {
+        self.credential().is_some() && client_id == self.username.as_str().as_bytes()
     }
 
     /// The statements in its token, which must allow an action too.
@@ -139,23 +149,6 @@ impl Identity {
             token: None,
         }
     }
-
-    /// The identity that a token issuer or a certificate authority gives.
-    pub(crate) fn of_object(
-        tenant: TenantId,
-        object: ObjectId,
-        username: DeviceUsername,
-        token: Option<Box<TokenTerms>>,
-    ) -> Self {
-        Self {
-            tenant,
-            principal: PrincipalId::of_object(object, &username),
-            username,
-            proof: Proof::Object(object),
-            is_integration: false,
-            token,
-        }
-    }
 }
 
 /// Whether a principal is a device without a credential that this object names.
@@ -164,7 +157,7 @@ pub fn is_device_of(principal: PrincipalId, object: ObjectId) -> bool {
 }
 
 impl Proof {
-    /// Whether the credential still accepts it.
+    /// Whether the credential still accepts it. One that only gives its rights to a name has no say in that.
     pub fn is_accepted_by(&self, record: &CredentialRecord) -> bool {
         match self {
             Self::Secret(key_id) => has_key(record, *key_id),
@@ -176,7 +169,8 @@ impl Proof {
                 let mut certificates = record.certificates.iter();
                 certificates.any(|one| Mark::of_certificate(one) == *mark)
             }
-            Self::Object(_) | Self::Api => false,
+            Self::Object(_) => true,
+            Self::Api => false,
         }
     }
 }

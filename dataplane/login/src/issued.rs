@@ -5,25 +5,25 @@
 use std::sync::Arc;
 
 use futures_util::future::join_all;
-use tessera_config::{Config, HintedTenant, LoginHint, TenantObjects};
+use tessera_config::{Config, LoginHint, TenantObjects};
 use tessera_login_methods::certificate::{
     Authority, CHAIN_LEN_MAX, CertificateError, DeviceCertificate, signatures_to_check,
 };
-use tessera_login_methods::token::{TokenError, VerifiedToken, tenant_of};
+use tessera_login_methods::token::{TokenError, UnverifiedToken, VerifiedToken};
 use tessera_tenancy::object::{CertificateAuthority, TokenIssuer};
-use tessera_tenancy::{
-    CertificateFingerprint, DeviceUsername, ObjectId, Policy, TenantId, TenantObject,
-};
+use tessera_tenancy::{CertificateFingerprint, DeviceUsername, ObjectId, TenantId, TenantObject};
 
-use crate::identity::{Identity, LoggedIn, TokenTerms};
+use crate::find_tenant::{PasswordFit, password_fit};
+use crate::identity::{LoggedIn, TokenTerms};
 use crate::keys::IssuerKeys;
+use crate::namesake;
 use crate::provider::{Attempt, LoginRequest};
 use crate::refused::RefusedCause;
+use crate::registered::{Exactness, Registered, first_in_line};
 use crate::signatures::{PER_JOB, SignatureChecks};
-use crate::work::{Busy, Requester, Work};
+use crate::work::{Busy, Work};
 
-/// Tenants that may have registered the same issuer so that its keys still tell which one a device belongs to. With more,
-/// the device must name its tenant.
+/// See [`LoginHint::CANDIDATES_MAX`].
 pub(crate) const CANDIDATES_MAX: usize = LoginHint::CANDIDATES_MAX;
 
 /// The tenants that a device names besides its token.
@@ -32,6 +32,15 @@ pub(crate) struct NamedTenants {
     pub(crate) by_server_name: Option<TenantId>,
     /// By the part before the first dot, which may also belong to the name of a user.
     pub(crate) by_username: Option<TenantId>,
+}
+
+/// The tenants that a token leads to.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub(crate) enum TokenTenants {
+    /// No tenant that counts knows its issuer, so it is taken for a password.
+    Unknown,
+    /// Unless it is exactly one, something else must name the tenant.
+    Known(Vec<TenantId>),
 }
 
 /// Logs in devices that have a token or a certificate from an issuer that their tenant trusts.
@@ -57,7 +66,7 @@ impl Issued {
     ) -> Result<LoggedIn, RefusedCause> {
         let (tenant, now) = (request.tenant, request.attempt.now_seconds);
         let objects = self.config.objects(tenant);
-        let mut cause = RefusedCause::Token(TokenError::Issuer);
+        let mut cause = unknown_issuer(issuer);
         let mut checks = SignatureChecks::new(Some(&self.work), Some(tenant));
         for (id, object) in objects.iter() {
             let TenantObject::TokenIssuer(config) = object else {
@@ -70,7 +79,7 @@ impl Issued {
                 .keys
                 .verify(tenant, (id, config), (token, now), &mut checks);
             match verified.await {
-                Ok(verified) => return self.with_token(request, id, config, verified),
+                Ok(verified) => return self.with_token(request, id, verified),
                 Err(RefusedCause::Busy) => return Err(RefusedCause::Busy),
                 Err(refused) => cause = refused,
             }
@@ -78,59 +87,92 @@ impl Issued {
         Err(cause)
     }
 
-    /// The tenant that a token was made for, or else the one that knows who issued it. If several do, their keys decide.
+    /// The tenant that a token was made for, or else the one that has registered its issuer.
     ///
-    /// If the keys of one of them are not known, nobody is named: the token may be its own, and another tenant may have
-    /// registered its keys, which are public.
-    ///
-    /// Anybody can register any issuer. That must neither refuse nor delay a device that names its own tenant.
+    /// Anybody can register any issuer with any keys, because these are public. So keys decide only between tenants that are equally
+    /// early, and a later registration neither refuses nor delays a device.
     pub(crate) async fn tenant_of_token(
         &self,
-        token: (&str, &str),
+        (text, issuer): (&str, &str),
         named: NamedTenants,
-        now_seconds: u64,
-    ) -> Result<HintedTenant, Busy> {
-        let audience = tenant_of(token.0).and_then(|slug| slug.parse().ok());
-        if let Some((tenant, _)) = audience.and_then(|slug| self.config.tenant_by_slug(&slug)) {
-            return Ok(HintedTenant::One(tenant));
-        }
-        if let Some(tenant) = named.by_server_name {
-            return Ok(match self.knows_issuer(tenant, token.1) {
-                true => HintedTenant::One(tenant),
-                false => HintedTenant::None,
-            });
-        }
-        let hint = LoginHint::of_token_issuer(token.1);
-        let candidates = self.config.tenants_by_hint(hint, CANDIDATES_MAX + 1);
-        match candidates[..] {
-            [] => return Ok(HintedTenant::None),
-            [tenant] => return Ok(HintedTenant::One(tenant)),
-            [..] if candidates.len() > CANDIDATES_MAX => return Ok(HintedTenant::Several),
-            [..] => {}
-        }
-        if let Some(tenant) = named.by_username
-            && self
-                .has_issued((tenant, Some(tenant)), token, now_seconds)
-                .await
-                == Ok(Some(true))
+        attempt: &Attempt<'_>,
+    ) -> Result<TokenTenants, Busy> {
+        let Some(token) = UnverifiedToken::read(text) else {
+            return Ok(TokenTenants::Unknown);
+        };
+        if let Some(tenant) = token
+            .tenant()
+            .and_then(|slug| tenant_named(&self.config, slug))
         {
-            return Ok(HintedTenant::One(tenant));
+            return Ok(TokenTenants::Known(vec![tenant]));
         }
-        let asked = candidates
+        let if_known = |tenant| match self.knows_issuer(tenant, issuer) {
+            true => TokenTenants::Known(vec![tenant]),
+            false => TokenTenants::Unknown,
+        };
+        if let Some(tenant) = named.by_server_name {
+            return Ok(if_known(tenant));
+        }
+        let candidates = tenants_with_issuer(&self.config, issuer);
+        let first = first_in_line(&self.registered(&candidates, &token, issuer, attempt));
+        let sent = attempt.username.unwrap_or_default();
+        if let Some((tenant, (_, username))) = named.by_username.zip(sent.split_once('.'))
+            && !first.iter().any(|one| one.has_sent_name)
+            && (self.knows_issuer(tenant, issuer)
+                || password_fit(&self.config, tenant, username) > PasswordFit::None)
+        {
+            return Ok(if_known(tenant));
+        }
+        let first = Vec::from_iter(first.iter().map(|one| one.tenant));
+        Ok(TokenTenants::Known(match (&first[..], &candidates[..]) {
+            (_, []) => return Ok(TokenTenants::Unknown),
+            // Its issuer will say why the token does not fit.
+            ([], [only]) => vec![*only],
+            ([] | [_], _) => first,
+            ([_, _, ..], _) => self.signers(first, (text, issuer), attempt).await?,
+        }))
+    }
+
+    /// The issuers of these tenants for which a token is meant. One with a tenant claim stands for the tenant that the claim names,
+    /// so that a company with any number of tenants is as early as its first one.
+    fn registered(
+        &self,
+        candidates: &[TenantId],
+        token: &UnverifiedToken,
+        issuer: &str,
+        attempt: &Attempt<'_>,
+    ) -> Vec<Registered> {
+        let mut all = Vec::new();
+        for_each_addressee(&self.config, candidates, token, |own, slug| {
+            let tenant = tenant_named(&self.config, slug);
+            let tenant = tenant.filter(|tenant| self.knows_issuer(*tenant, issuer));
+            all.extend(tenant.map(|tenant| Registered {
+                tenant,
+                precedence: own.precedence.unwrap_or_default(),
+                exactness: Exactness::Issuer,
+                has_sent_name: token.username(own).as_deref() == attempt.username,
+            }));
+        });
+        all
+    }
+
+    /// Those of these tenants whose keys have signed a token, or are not known: the token may be theirs.
+    async fn signers(
+        &self,
+        tenants: Vec<TenantId>,
+        token: (&str, &str),
+        attempt: &Attempt<'_>,
+    ) -> Result<Vec<TenantId>, Busy> {
+        let asked = tenants
             .iter()
-            .map(|tenant| self.has_issued((*tenant, None), token, now_seconds));
+            .map(|tenant| self.has_issued(*tenant, token, attempt.now_seconds));
         let mut signers = Vec::new();
-        for (tenant, has_issued) in candidates.iter().zip(join_all(asked).await) {
-            match has_issued? {
-                Some(true) => signers.push(*tenant),
-                Some(false) => {}
-                None => return Ok(HintedTenant::Several),
+        for (tenant, has_issued) in tenants.iter().zip(join_all(asked).await) {
+            if has_issued? != Some(false) {
+                signers.push(*tenant);
             }
         }
-        Ok(match signers[..] {
-            [tenant] => HintedTenant::One(tenant),
-            [] | [_, _, ..] => HintedTenant::Several,
-        })
+        Ok(signers)
     }
 
     fn knows_issuer(&self, tenant: TenantId, issuer: &str) -> bool {
@@ -142,12 +184,12 @@ impl Issued {
     /// Whether an issuer of the tenant signed a token. `None`: its keys are not known.
     async fn has_issued(
         &self,
-        (tenant, requester): (TenantId, Requester),
+        tenant: TenantId,
         (token, issuer): (&str, &str),
         now_seconds: u64,
     ) -> Result<Option<bool>, Busy> {
         let mut answer = Some(false);
-        let mut checks = SignatureChecks::new(Some(&self.work), requester);
+        let mut checks = SignatureChecks::new(Some(&self.work), None);
         for (id, object) in self.config.objects(tenant).iter() {
             let TenantObject::TokenIssuer(config) = object else {
                 continue;
@@ -172,7 +214,6 @@ impl Issued {
         &self,
         request: &LoginRequest<'_>,
         id: ObjectId,
-        issuer: &TokenIssuer,
         token: VerifiedToken,
     ) -> Result<LoggedIn, RefusedCause> {
         let wanted = token.client_id.as_ref().map(String::as_bytes);
@@ -184,8 +225,8 @@ impl Issued {
             statements: token.policy,
             claims: (!token.claims.is_empty()).then(|| Arc::new(token.claims)),
         };
-        let terms = Some(Box::new(terms));
-        Ok(self.logged_in(request, id, &issuer.policy, token.username, terms))
+        let login = (request.tenant, id);
+        namesake::log_in(&self.config, login, token.username, Some(Box::new(terms)))
     }
 
     /// The device that a certificate names, if an authority of the tenant issued it.
@@ -195,24 +236,48 @@ impl Issued {
     ) -> Result<LoggedIn, RefusedCause> {
         let objects = self.config.objects(request.tenant);
         let checks = SignatureChecks::new(Some(&self.work), Some(request.tenant));
-        let (id, config, username) = authority_of(&objects, request.attempt, checks).await?;
-        Ok(self.logged_in(request, id, &config.policy, username, None))
+        let (id, _, username) = authority_of(&objects, request.attempt, checks).await?;
+        namesake::log_in(&self.config, (request.tenant, id), username, None)
     }
+}
 
-    fn logged_in(
-        &self,
-        request: &LoginRequest<'_>,
-        object: ObjectId,
-        policy: &Policy,
-        username: DeviceUsername,
-        token: Option<Box<TokenTerms>>,
-    ) -> LoggedIn {
-        let tenant = request.tenant;
-        let identity = Arc::new(Identity::of_object(tenant, object, username, token));
-        let policy = policy.resolved(|id| self.config.objects(tenant).policy(id));
-        let policy = policy.bound(identity.claims());
-        LoggedIn { identity, policy }
+/// The earliest tenants that have registered an issuer. A token without `iss` names none.
+pub(crate) fn tenants_with_issuer(config: &Config, issuer: &str) -> Vec<TenantId> {
+    let hint = (!issuer.is_empty()).then(|| LoginHint::of_token_issuer(issuer));
+    config.tenants_by_hints(hint, CANDIDATES_MAX)
+}
+
+/// Calls `visit` with each issuer of these tenants for which a token is meant, and the slug of the tenant that it would open.
+pub(crate) fn for_each_addressee(
+    config: &Config,
+    tenants: &[TenantId],
+    token: &UnverifiedToken,
+    mut visit: impl FnMut(&TokenIssuer, &str),
+) {
+    for tenant in tenants {
+        let Some(owner) = config.tenant(*tenant) else {
+            continue;
+        };
+        for (_, object) in config.objects(*tenant).iter() {
+            if let TenantObject::TokenIssuer(issuer) = object
+                && let Some(slug) = token.tenant_for(issuer, owner.slug.as_str())
+            {
+                visit(issuer, &slug);
+            }
+        }
     }
+}
+
+/// Why a token is refused whose `iss` no issuer of the tenant has.
+pub(crate) const fn unknown_issuer(issuer: &str) -> RefusedCause {
+    RefusedCause::Token(match issuer.is_empty() {
+        true => TokenError::NoIssuer,
+        false => TokenError::Issuer,
+    })
+}
+
+fn tenant_named(config: &Config, slug: &str) -> Option<TenantId> {
+    Some(config.tenant_by_slug(&slug.parse().ok()?)?.0)
 }
 
 /// The tenant's authority that issued a device's certificate, and the user name in this.

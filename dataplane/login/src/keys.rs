@@ -1,6 +1,8 @@
 //! The keys of token issuers. Those at an address are read in the background, and the last good ones stay in force, also
 //! over a restart of the node.
 
+mod address;
+
 use std::fmt;
 use std::pin::Pin;
 use std::sync::Arc;
@@ -10,22 +12,18 @@ use moka::sync::Cache;
 use parking_lot::Mutex;
 use tessera_config::Config;
 use tessera_login_methods::token::{TokenError, TokenVerifier, VerifiedToken};
-use tessera_outage::Outage;
 use tessera_tenancy::object::{TokenIssuer, TokenKeys};
 use tessera_tenancy::{ObjectId, TenantId};
-use tokio::sync::watch;
-use tokio::time::Instant;
 
+use self::address::KeyAddress;
 use crate::refused::RefusedCause;
 use crate::signatures::SignatureChecks;
 
 /// Keys are read again when they are this old and a device shows a token.
 const FRESH_FOR: Duration = Duration::from_secs(600);
-/// Between two reads of the same address passes at least this, whatever tokens devices show.
+/// Between two reads of an address that has given keys passes at least this, whatever tokens devices show.
 pub(crate) const BETWEEN_READS: Duration = Duration::from_secs(60);
-/// How long a device waits for keys that are not there yet.
-const WAIT_MAX: Duration = Duration::from_secs(5);
-/// Issuers whose keys are in memory. Each takes some kilobytes, at most some 100.
+/// Issuers whose keys are in memory, and also addresses. Each takes some kilobytes, at most some 100.
 const ISSUERS_MAX: u64 = 4_096;
 
 /// Reads key sets at addresses that customers entered.
@@ -48,41 +46,31 @@ impl KeySource for NoKeySource {
     }
 }
 
-/// Keeps the keys of all token issuers, and fetches those that are published at an address.
+/// Keeps the keys of all token issuers.
 #[derive(Debug)]
 pub(crate) struct IssuerKeys {
     /// Keeps the last good keys on disk.
     config: Config,
     source: Arc<dyn KeySource>,
     known: Cache<(TenantId, ObjectId), Arc<Issuer>>,
+    /// By URL. What is there is public, and a provider limits its requests, so all tenants share each read.
+    addresses: Cache<String, Arc<KeyAddress>>,
 }
 
-/// An issuer as it was configured when its keys were read.
+/// An issuer as it was configured when its keys were parsed.
 #[derive(Debug)]
 struct Issuer {
+    of: (TenantId, ObjectId),
     config: TokenIssuer,
-    keys: watch::Sender<Keys>,
-    begun: Mutex<Begun>,
-    outage: Outage,
+    keys: Mutex<Keys>,
 }
 
 /// The last good keys. None if there were never any.
 #[derive(Debug, Clone, Default)]
 struct Keys {
     verifier: Option<Arc<TokenVerifier>>,
+    /// The last text that was tried.
     text: Option<Arc<str>>,
-    /// They are from before the node's restart. They count only if the address does not answer: the issuer may have
-    /// withdrawn them.
-    is_kept: bool,
-    /// How often the address was read, with or without success.
-    reads_ended: u64,
-}
-
-/// How often the address was begun to be read, and when last.
-#[derive(Debug, Clone, Copy, Default)]
-struct Begun {
-    reads: u64,
-    last: Option<Instant>,
 }
 
 impl IssuerKeys {
@@ -91,6 +79,7 @@ impl IssuerKeys {
             config,
             source,
             known: Cache::new(ISSUERS_MAX),
+            addresses: Cache::new(ISSUERS_MAX),
         }
     }
 
@@ -102,10 +91,15 @@ impl IssuerKeys {
         (token, now_seconds): (&str, u64),
         checks: &mut SignatureChecks<'_>,
     ) -> Result<VerifiedToken, RefusedCause> {
-        let issuer = self.issuer(tenant, id, config);
-        self.read((tenant, id), &issuer, FRESH_FOR);
-        if issuer.keys.borrow().must_wait() {
-            issuer.until_read().await;
+        let issuer = self.issuer((tenant, id), config);
+        let address = self.address(config);
+        if let Some(address) = &address {
+            self.read(address, &issuer, FRESH_FOR);
+            // Keys from before a restart count only if the address does not answer: the issuer may have withdrawn them.
+            if !address.was_tried() || (address.text().is_none() && issuer.verifier().is_none()) {
+                address.until_read().await;
+            }
+            issuer.follow(address, &self.config).await;
         }
         let verifier = issuer.verifier().ok_or(RefusedCause::NoKeys)?;
         let record = self
@@ -122,101 +116,96 @@ impl IssuerKeys {
             // The caller may try many more issuers of this name, in several tenants.
             tokio::task::yield_now().await;
         }
-        if verified != Err(TokenError::UnknownKey) {
+        let Some(address) = address.filter(|_| verified == Err(TokenError::UnknownKey)) else {
             return Ok(verified?);
-        }
+        };
         // The issuer may have new keys.
-        self.read((tenant, id), &issuer, BETWEEN_READS);
-        issuer.until_read().await;
+        self.read(&address, &issuer, BETWEEN_READS);
+        address.until_read().await;
+        issuer.follow(&address, &self.config).await;
         let verifier = issuer.verifier().unwrap_or(verifier);
         let count = verifier.keys_to_try(token);
         Ok(checks.run(count, with_keys(verifier)).await??)
     }
 
-    /// The issuer as it is configured now. If only other things than its keys have changed, these stay.
-    fn issuer(&self, tenant: TenantId, id: ObjectId, config: &TokenIssuer) -> Arc<Issuer> {
-        let known = self.known.get(&(tenant, id));
-        if let Some(known) = known.as_ref().filter(|known| known.config == *config) {
-            return Arc::clone(known);
+    /// The issuer as it is configured now.
+    fn issuer(&self, of: (TenantId, ObjectId), config: &TokenIssuer) -> Arc<Issuer> {
+        if let Some(known) = self.known.get(&of).filter(|known| known.config == *config) {
+            return known;
         }
-        let (text, is_kept) = match &config.keys {
-            TokenKeys::Inline(text) => (Some(Arc::from(text.as_str())), false),
-            TokenKeys::Url(url) => match known.filter(|known| known.config.keys == config.keys) {
-                Some(known) => {
-                    let keys = known.keys.borrow();
-                    (keys.text.clone(), keys.is_kept)
-                }
-                None => {
-                    let kept = self.config.kept_keys(tenant, id, url);
-                    (kept.map(Arc::from), true)
-                }
-            },
+        let text = match &config.keys {
+            TokenKeys::Inline(text) => Some(text.clone()),
+            TokenKeys::Url(url) => self.config.kept_keys(of.0, of.1, url),
         };
         let issuer = Arc::new(Issuer {
+            of,
             config: config.clone(),
-            keys: watch::Sender::new(Keys::default()),
-            begun: Mutex::default(),
-            outage: Outage::default(),
+            keys: Mutex::default(),
         });
         if let Some(text) = text {
-            issuer.take(text, is_kept);
+            issuer.take(&text.into());
         }
-        self.known.insert((tenant, id), Arc::clone(&issuer));
+        self.known.insert(of, Arc::clone(&issuer));
         issuer
     }
 
-    /// Begins to read the issuer's address, if it has one that was not read for this long.
-    fn read(&self, of: (TenantId, ObjectId), issuer: &Arc<Issuer>, after: Duration) {
+    fn address(&self, config: &TokenIssuer) -> Option<Arc<KeyAddress>> {
+        match &config.keys {
+            TokenKeys::Inline(_) => None,
+            TokenKeys::Url(url) => Some(self.addresses.get_with_by_ref(url, Arc::default)),
+        }
+    }
+
+    /// Begins to read an issuer's address, unless it was read less than `after` ago.
+    fn read(&self, address: &Arc<KeyAddress>, issuer: &Arc<Issuer>, after: Duration) {
         let TokenKeys::Url(url) = &issuer.config.keys else {
             return;
         };
-        let now = Instant::now();
-        // Without keys of this life of the node, the least pause is enough.
-        let after = if issuer.keys.borrow().are_read() {
-            after
-        } else {
-            BETWEEN_READS
-        };
-        {
-            let mut begun = issuer.begun.lock();
-            if begun.last.is_some_and(|last| now < last + after) {
-                return;
-            }
-            begun.last = Some(now);
-            begun.reads += 1;
+        if !address.begin_read(after) {
+            return;
         }
-        let (reading, issuer) = (self.source.read(url), Arc::clone(issuer));
-        let (config, url) = (self.config.clone(), url.clone());
+        let (reading, config) = (self.source.read(url), self.config.clone());
+        let (address, issuer) = (Arc::clone(address), Arc::clone(issuer));
         tokio::spawn(async move {
-            match reading.await {
-                Ok(text) => {
-                    if let Some(lasted) = issuer.outage.note_success() {
-                        tracing::warn!(tenant = %of.0, issuer = %of.1, ?lasted, "the keys of a token issuer can be read again");
-                    }
-                    let text: Arc<str> = text.into();
-                    if issuer.take(Arc::clone(&text), false) {
-                        keep(config, of, url, text).await;
-                    }
-                }
-                Err(error) if issuer.outage.note_failure() => {
-                    tracing::warn!(tenant = %of.0, issuer = %of.1, %error, "the keys of a token issuer cannot be read");
-                }
-                Err(_logged) => {}
-            }
-            issuer.keys.send_modify(|keys| keys.reads_ended += 1);
+            address.take(reading.await, issuer.of);
+            issuer.follow(&address, &config).await;
+            address.end_read();
         });
     }
 }
 
-impl Keys {
-    /// Whether the address has given them since the node started.
-    const fn are_read(&self) -> bool {
-        self.verifier.is_some() && !self.is_kept
+impl Issuer {
+    fn verifier(&self) -> Option<Arc<TokenVerifier>> {
+        self.keys.lock().verifier.clone()
     }
 
-    /// Whether a device should wait for the address.
-    const fn must_wait(&self) -> bool {
-        self.verifier.is_none() || (self.is_kept && self.reads_ended == 0)
+    /// Takes the keys over that its address gave last, and keeps new ones on disk.
+    async fn follow(&self, address: &KeyAddress, config: &Config) {
+        if let TokenKeys::Url(url) = &self.config.keys
+            && let Some(text) = address.text()
+            && self.take(&text)
+        {
+            keep(config.clone(), self.of, url.clone(), text).await;
+        }
+    }
+
+    /// `false`: it has these keys already, or cannot use them.
+    fn take(&self, text: &Arc<str>) -> bool {
+        let mut keys = self.keys.lock();
+        // Texts that share their memory are compared by address alone.
+        if keys.text.replace(Arc::clone(text)).as_ref() == Some(text) {
+            return false;
+        }
+        match TokenVerifier::new(&self.config, text) {
+            Ok(verifier) => {
+                keys.verifier = Some(Arc::new(verifier));
+                true
+            }
+            Err(error) => {
+                tracing::info!(%error, "keys of a token issuer not used");
+                false
+            }
+        }
     }
 }
 
@@ -228,38 +217,5 @@ async fn keep(config: Config, (tenant, id): (TenantId, ObjectId), url: String, t
         Ok(Ok(false)) => tracing::info!(%tenant, "no room to keep the keys of a token issuer"),
         Ok(Err(error)) => tracing::warn!(%error, "keys of a token issuer not kept"),
         Err(error) => tracing::warn!(%error, "keys of a token issuer not kept"),
-    }
-}
-
-impl Issuer {
-    fn verifier(&self) -> Option<Arc<TokenVerifier>> {
-        self.keys.borrow().verifier.clone()
-    }
-
-    /// Returns when its address is not being read any more, or after [`WAIT_MAX`].
-    async fn until_read(&self) {
-        let begun = self.begun.lock().reads;
-        let mut keys = self.keys.subscribe();
-        let ended = keys.wait_for(|keys| keys.reads_ended >= begun);
-        if tokio::time::timeout(WAIT_MAX, ended).await.is_err() {
-            tracing::debug!("the keys of a token issuer are still being read");
-        }
-    }
-
-    /// Takes these keys over. `false`: they cannot be used.
-    fn take(&self, text: Arc<str>, is_kept: bool) -> bool {
-        let verifier = match TokenVerifier::new(&self.config, &text) {
-            Ok(verifier) => Arc::new(verifier),
-            Err(error) => {
-                tracing::info!(%error, "keys of a token issuer not used");
-                return false;
-            }
-        };
-        self.keys.send_modify(|keys| {
-            keys.verifier = Some(verifier);
-            keys.text = Some(text);
-            keys.is_kept = is_kept;
-        });
-        true
     }
 }

@@ -3,9 +3,11 @@
 //! # Contents
 //! - [`Login`]: logs devices in. Start reading here.
 //! - [`Peer`]: what is known of a device before its CONNECT. [`Attempt`]: with what it sent.
-//! - [`TenantNames`]: which tenant it names, decided without I/O. `find_tenant` looks that tenant up.
+//! - [`TenantNames`]: which tenant it names, decided without I/O. `find_tenant` looks that tenant up, and `registered`
+//!   decides between several.
 //! - [`LoginProvider`]: who decides. `credentials` is the one that is always there.
 //! - `issued`: devices with a token or certificate. [`KeySource`]: reads the keys of token issuers, for `keys`.
+//! - `namesake`: what the credential of such a device's name changes.
 //! - `passwords`: computes password hashes, within bounds. `work` and `scheduler` share the threads fairly among
 //!   tenants, `remembered` saves most hashes, and `failures` refuses those who guess. `signatures` has long checks of
 //!   tokens and certificates done in the same way, on threads of their own.
@@ -17,7 +19,7 @@
 //! - There is no default tenant and no anonymous access.
 //! - A device that has not shown a right secret gets one answer, whatever was wrong, after the same work and at the same
 //!   time.
-//! - Every cache is keyed by tenant, and what it says is checked with the configuration of now.
+//! - Every cache but that of public keys is keyed by tenant, and what it says is checked with the configuration of now.
 
 #![warn(missing_docs)]
 
@@ -31,10 +33,12 @@ mod issued;
 mod key_client;
 mod keys;
 mod login;
+mod namesake;
 mod passwords;
 mod peer;
 mod provider;
 mod refused;
+mod registered;
 mod remembered;
 mod scheduler;
 mod scram;

@@ -3,7 +3,7 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use tessera_config::{Config, HintedTenant};
+use tessera_config::Config;
 use tessera_egress::HttpsClient;
 use tessera_login_methods::certificate::CertificateError;
 use tessera_login_methods::scram::ClientFirst;
@@ -16,6 +16,7 @@ use crate::credentials::Credentials;
 use crate::find_tenant::{FoundTenant, TenantCopier, TenantFinder, TenantNotFound};
 use crate::handover;
 use crate::identity::{Identity, LoggedIn, Proof};
+use crate::issued::{TokenTenants, unknown_issuer};
 use crate::keys::{IssuerKeys, KeySource, NoKeySource};
 use crate::peer::HttpCaller;
 use crate::provider::{Attempt, LoginProvider as _, LoginRequest, Shown};
@@ -95,6 +96,11 @@ impl Login {
                 .map(|client| Webhooks::new(config.clone(), client)),
             config,
         }
+    }
+
+    #[cfg(test)]
+    pub(crate) const fn config(&self) -> &Config {
+        &self.config
     }
 
     /// Password hashes that were computed since the start.
@@ -190,7 +196,7 @@ impl Login {
             .finish(&self.config, message)
             .map_err(|refused| self.refusal(refused.tenant, refused.cause, failures))?;
         let device = self.credentials.by_scram(&proved);
-        let device = device.and_then(|device| self.admit(device));
+        let device = device.and_then(|device| self.admit(device, Some(&login.client_id)));
         match device {
             Ok(device) => Ok((proved.answer, device)),
             Err(cause) => Err(self.refusal(Some(proved.tenant), cause, failures)),
@@ -255,17 +261,14 @@ impl Login {
     fn read_policy(&self, identity: &Identity) -> Result<Policy, RefusedCause> {
         self.check_tenant(identity)?;
         let policy = self.credentials.with_policy(identity, Policy::bound)?;
-        let is_allowed = policy.allows_connect() && !self.credentials.is_name_denied(identity);
+        let is_allowed = policy.allows_connect();
         is_allowed
             .then_some(policy)
             .ok_or(RefusedCause::ConnectDenied)
     }
 
-    /// The devices without a credential that may not connect because this one denies it for their user name.
-    pub fn denied_with(&self, tenant: TenantId, record: &CredentialRecord) -> Vec<PrincipalId> {
-        if !self.credentials.denies_connect(tenant, record) {
-            return Vec::new();
-        }
+    /// The devices that have the name of this credential from an authority, an issuer or a login webhook.
+    pub fn namesakes(&self, tenant: TenantId, record: &CredentialRecord) -> Vec<PrincipalId> {
         let objects = self.config.objects(tenant);
         let logins = objects
             .iter()
@@ -280,13 +283,16 @@ impl Login {
         handover::is_allowed(&self.config, device, owner)
     }
 
-    /// Checks whether a device that has shown the right secret may connect.
-    fn admit(&self, device: LoggedIn) -> Result<LoggedIn, RefusedCause> {
+    /// Checks whether a device that has shown the right secret may connect. A request over HTTP has no client identifier of its own.
+    fn admit(&self, device: LoggedIn, client_id: Option<&[u8]>) -> Result<LoggedIn, RefusedCause> {
         self.check_tenant(&device.identity)?;
-        let is_allowed = device.may_connect() && !self.credentials.is_name_denied(&device.identity);
-        is_allowed
-            .then_some(device)
-            .ok_or(RefusedCause::ConnectDenied)
+        if !device.may_connect() {
+            return Err(RefusedCause::ConnectDenied);
+        }
+        match client_id.is_none_or(|client_id| device.may_connect_as(client_id)) {
+            true => Ok(device),
+            false => Err(RefusedCause::ClientIdDenied),
+        }
     }
 
     fn check_tenant(&self, identity: &Identity) -> Result<(), RefusedCause> {
@@ -334,7 +340,9 @@ impl Login {
         {
             return Err(refused(RefusedCause::OtherUsername));
         }
-        self.admit(device).map_err(refused)
+        let client_id = attempt.client_id.unwrap_or_default();
+        let client_id = attempt.peer.http().is_none().then_some(client_id);
+        self.admit(device, client_id).map_err(refused)
     }
 
     fn for_api(&self, tenant: TenantId) -> Result<LoggedIn, RefusedCause> {
@@ -349,10 +357,11 @@ impl Login {
             is_integration: false,
             token: None,
         };
-        self.admit(LoggedIn {
+        let device = LoggedIn {
             identity: Arc::new(identity),
             policy: Policy::AllowAll,
-        })
+        };
+        self.admit(device, None)
     }
 
     /// Finds the tenant that a device names. See [`TenantFinder::find`].
@@ -366,9 +375,10 @@ impl Login {
             .credentials
             .tenant_of_token(shown, attempt, finder)
             .await;
-        let hinted = by_token.unwrap_or(HintedTenant::Several);
+        let is_complete = by_token.is_ok();
+        let hinted = by_token.unwrap_or(TokenTenants::Known(Vec::new()));
         let found = finder.find(attempt, shown, hinted, Some(&self.work)).await;
-        found.map_err(|not_found| not_found.or_busy(by_token.is_ok()))
+        found.map_err(|not_found| not_found.or_busy(is_complete))
     }
 
     async fn by_certificate(&self, attempt: &Attempt<'_>) -> Result<LoggedIn, Refused> {
@@ -388,6 +398,11 @@ impl Login {
         attempt: &'a Attempt<'a>,
         mut shown: Shown<'a>,
     ) -> Result<LoggedIn, Refused> {
+        // A token whose issuer is unknown is tried as a password, but that is not what its tenant should mend.
+        let for_unknown_user = match &shown {
+            Shown::Token { issuer, .. } => unknown_issuer(issuer),
+            Shown::Nothing | Shown::Secret(_) | Shown::Password(_) => RefusedCause::UnknownUser,
+        };
         match self.find_tenant(attempt, &mut shown).await {
             Ok(found) => {
                 let request = found.request(shown, attempt);
@@ -399,6 +414,10 @@ impl Login {
                     }
                     _ => self.ask_providers(&request).await,
                 };
+                let device = device.map_err(|cause| match cause == RefusedCause::UnknownUser {
+                    true => for_unknown_user,
+                    false => cause,
+                });
                 device.map_err(refused_in(request.tenant))
             }
             Err(not_found) => {
@@ -491,15 +510,27 @@ fn likelier(of_password: Refused, of_certificate: Refused) -> Refused {
         // The certificate may well be valid.
         return of_certificate;
     }
-    let RefusedCause::Certificate(error) = &of_certificate.cause else {
+    let is_of_tenant = if let RefusedCause::Certificate(error) = &of_certificate.cause {
+        *error != CertificateError::Issuer
+    } else if matches!(
+        of_certificate.cause,
+        RefusedCause::ConnectDenied
+            | RefusedCause::OtherCertificate
+            | RefusedCause::SeveralTenants(_)
+    ) {
+        true
+    } else {
         return of_password;
     };
     let is_placeholder = match of_password.tenant {
         None => of_password.cause.answer() == DisclosedCause::NotAuthorized,
         tenant => {
             tenant == of_certificate.tenant
-                && of_password.cause == RefusedCause::UnknownUser
-                && *error != CertificateError::Issuer
+                && matches!(
+                    of_password.cause,
+                    RefusedCause::UnknownUser | RefusedCause::WrongPassword
+                )
+                && is_of_tenant
         }
     };
     if is_placeholder {

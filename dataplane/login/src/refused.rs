@@ -22,6 +22,9 @@ pub enum RefusedCause {
     /// The device did not say which tenant it belongs to.
     #[error(transparent)]
     NotNamed(#[from] NotNamed),
+    /// These tenants accept its certificate or token, and none of them comes first.
+    #[error("several tenants accept the device's certificate or token")]
+    SeveralTenants(Vec<TenantId>),
     /// There is no such tenant.
     #[error("there is no tenant with this name")]
     UnknownTenant,
@@ -48,6 +51,9 @@ pub enum RefusedCause {
     /// The certificate is not accepted.
     #[error(transparent)]
     Certificate(#[from] CertificateError),
+    /// An authority has issued the certificate, but the credential of its name has other certificates.
+    #[error("the credential with the certificate's username accepts only other certificates")]
+    OtherCertificate,
     /// The user name in CONNECT is not that of the SCRAM message, or names another tenant than the token or certificate.
     #[error(
         "the username begins with another tenant, or differs from the one in the device's SCRAM message: send the device's own, or none"
@@ -71,6 +77,12 @@ pub enum RefusedCause {
     /// The policy denies `connect`.
     #[error("the policy denies `connect`")]
     ConnectDenied,
+    /// The policy allows `connect` only with other client identifiers.
+    #[error("the policy does not allow this client ID")]
+    ClientIdDenied,
+    /// Only for a connected device: a credential of its name has begun or ceased to give it its rights.
+    #[error("the credential with the device's username has changed")]
+    LoginChanged,
     /// Too many logins wait.
     #[error("too many logins were waiting for their password to be checked")]
     Busy,
@@ -114,6 +126,7 @@ impl RefusedCause {
     pub const fn answer(&self) -> DisclosedCause {
         match self {
             Self::NotNamed(_)
+            | Self::SeveralTenants(_)
             | Self::UnknownTenant
             | Self::UnknownUser
             | Self::WrongSecret
@@ -122,15 +135,16 @@ impl RefusedCause {
             | Self::Scram(_)
             | Self::NoKeys
             | Self::Certificate(_)
+            | Self::OtherCertificate
             | Self::OtherUsername
             | Self::OtherClientId
             | Self::WebhookRefused
             | Self::WebhookFailed(_)
             | Self::NothingShown => DisclosedCause::NotAuthorized,
             Self::Suspended => DisclosedCause::Suspended,
-            Self::ConnectDenied => DisclosedCause::ConnectDenied,
+            Self::ConnectDenied | Self::ClientIdDenied => DisclosedCause::ConnectDenied,
             Self::Busy => DisclosedCause::Busy,
-            Self::Unavailable => DisclosedCause::Unavailable,
+            Self::Unavailable | Self::LoginChanged => DisclosedCause::Unavailable,
             Self::TooManyFailures => DisclosedCause::TooManyFailures,
         }
     }

@@ -1,13 +1,14 @@
 //! Logins by SCRAM-SHA-256 with a generated secret, which the device does not send.
 
 use futures_util::FutureExt as _;
-use tessera_config::{Config, HintedTenant};
+use tessera_config::Config;
 use tessera_login_methods::scram::{
     ClientFirst, Exchange, ScramError, scram_salt, scram_salt_of_nobody,
 };
 use tessera_tenancy::{CredentialRecord, DeviceUsername, KeyId, SecretDigest, TenantId};
 
 use crate::find_tenant::TenantFinder;
+use crate::issued::TokenTenants;
 use crate::provider::{Attempt, Shown};
 use crate::refused::{Refused, RefusedCause};
 
@@ -18,6 +19,8 @@ pub struct ScramLogin {
     /// `None`: there is no such device. The exchange goes on as for others.
     device: Option<(TenantId, DeviceUsername)>,
     named_tenant: TenantId,
+    /// The client identifier in CONNECT.
+    pub(crate) client_id: Box<[u8]>,
 }
 
 /// What a device has proved.
@@ -57,7 +60,7 @@ impl ScramLogin {
         };
         // As beside a password, a certificate must not keep the device from its tenant. It names one if nothing else does.
         let find = |mut shown| {
-            let finding = tenant_finder.find(&attempt, &mut shown, HintedTenant::None, None);
+            let finding = tenant_finder.find(&attempt, &mut shown, TokenTenants::Unknown, None);
             finding.now_or_never()?.ok()
         };
         let named = find(Shown::Password(&[])).or_else(|| find(Shown::Nothing));
@@ -84,6 +87,7 @@ impl ScramLogin {
                 exchange,
                 device,
                 named_tenant,
+                client_id: attempt.client_id.unwrap_or_default().into(),
             },
         ))
     }

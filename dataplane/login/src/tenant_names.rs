@@ -1,19 +1,15 @@
 //! Which tenant a device belongs to: decided from what it shows, without I/O.
 //!
-//! Server name, certificate, token and generated secret each name a tenant, or say nothing. Those that do must agree.
-//! The user name names the tenant only if nothing else does: then it is the part before the first dot.
+//! The server name names the tenant. Without one, what the device logs in with does, or else the part of its user name before the
+//! first dot.
 
 /// What a device shows that may name its tenant. Each is a slug, except the user name.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct TenantNames<'t, 'u> {
     /// From the names under which the device knows the server: see [`slug_in_server_name`].
     pub server_names: Vec<&'t str>,
-    /// The tenant that accepts its certificate, if there is only one.
-    pub certificate: Option<&'t str>,
-    /// The tenant that accepts the issuer of its token, if there is only one.
-    pub token_issuer: Option<&'t str>,
-    /// The tenant of its generated secret.
-    pub key_id: Option<&'t str>,
+    /// The tenant of its generated secret, token or certificate, if there is only one.
+    pub proof: Option<&'t str>,
     /// The user name as the device sent it. Empty if it sent none.
     pub username: &'u str,
 }
@@ -45,12 +41,7 @@ impl<'t, 'u: 't> TenantNames<'t, 'u> {
     /// tenant `acme` may send `acme.a.b` everywhere, and `a.b` where something else names the tenant. Only the user
     /// `acme.x` must always send `acme.acme.x`: `acme.x` is `x`, whatever other users there are.
     pub fn tenant(&self) -> Result<Named<'t, 'u>, NotNamed> {
-        let others = [self.certificate, self.token_issuer, self.key_id];
-        let mut named = self
-            .server_names
-            .iter()
-            .copied()
-            .chain(others.into_iter().flatten());
+        let mut named = self.server_names.iter().copied().chain(self.proof);
         let Some(tenant) = named.next() else {
             let (tenant, username) = self.username.split_once('.').ok_or(NotNamed::Nothing)?;
             return Ok(Named { tenant, username });
@@ -79,26 +70,23 @@ mod tests {
 
     fn tenant<'a>(
         server_names: &[&'a str],
-        others: [Option<&'a str>; 3],
+        proof: Option<&'a str>,
         username: &'a str,
     ) -> Result<(&'a str, &'a str), NotNamed> {
-        let [certificate, token_issuer, key_id] = others;
         let names = TenantNames {
             server_names: server_names.to_vec(),
-            certificate,
-            token_issuer,
-            key_id,
+            proof,
             username,
         };
         names.tenant().map(|named| (named.tenant, named.username))
     }
 
     #[test]
-    fn all_that_is_shown_must_agree() {
-        const NO: [Option<&str>; 3] = [None; 3];
-        let (acme, beta) = (Some("acme"), Some("beta"));
+    fn a_server_name_and_a_proof_must_agree() {
+        const NO: Option<&str> = None;
+        let acme = Some("acme");
         let (nothing, disagreement) = (Err(NotNamed::Nothing), Err(NotNamed::Disagreement));
-        for (server_names, others, username, expected) in [
+        for (server_names, proof, username, expected) in [
             // Only the user name.
             (&[][..], NO, "acme.sensor", Ok(("acme", "sensor"))),
             (&[], NO, "acme.a.b", Ok(("acme", "a.b"))),
@@ -120,23 +108,15 @@ mod tests {
             // Two server names: TLS and WebSocket.
             (&["acme", "acme"], NO, "x", Ok(("acme", "x"))),
             (&["acme", "beta"], NO, "x", disagreement),
-            // The others.
-            (&[], [acme, None, None], "", Ok(("acme", ""))),
-            (&[], [None, acme, None], "x", Ok(("acme", "x"))),
-            (&[], [None, None, acme], "acme.x", Ok(("acme", "x"))),
-            (&["acme"], [acme, acme, acme], "x", Ok(("acme", "x"))),
-            (&["beta"], [acme, None, None], "x", disagreement),
-            (&["beta"], [None, acme, None], "x", disagreement),
-            (&["beta"], [None, None, acme], "x", disagreement),
-            (&[], [beta, None, acme], "x", disagreement),
-            (&[], [None, beta, acme], "x", disagreement),
+            // A proof.
+            (&[], acme, "", Ok(("acme", ""))),
+            (&[], acme, "x", Ok(("acme", "x"))),
+            (&[], acme, "acme.x", Ok(("acme", "x"))),
+            (&["acme"], acme, "x", Ok(("acme", "x"))),
+            (&["beta"], acme, "x", disagreement),
         ] {
-            let shown = (server_names, others, username);
-            assert_eq!(
-                tenant(server_names, others, username),
-                expected,
-                "{shown:?}"
-            );
+            let shown = (server_names, proof, username);
+            assert_eq!(tenant(server_names, proof, username), expected, "{shown:?}");
         }
     }
 
@@ -169,19 +149,19 @@ mod tests {
         #[test]
         fn a_device_gets_into_no_tenant_that_it_does_not_show(
             server_names in prop::collection::vec(slug(), 0..3),
-            others in [slug(), slug(), slug()],
+            proof in slug(),
             username in "[ab.]{0,6}",
         ) {
             let server_names: Vec<&str> = server_names.into_iter().flatten().collect();
-            let named: Vec<&str> = server_names.iter().copied().chain(others.into_iter().flatten()).collect();
-            match tenant(&server_names, others, &username) {
+            let named: Vec<&str> = server_names.iter().copied().chain(proof).collect();
+            match tenant(&server_names, proof, &username) {
                 Ok((found, device)) => {
                     prop_assert!(named.iter().all(|slug| *slug == found));
                     let whole = format!("{found}.{device}");
                     prop_assert!(username == whole || (!named.is_empty() && username == device));
                     // With its tenant in front, the same user is found on every connection.
-                    prop_assert_eq!(tenant(&server_names, others, &whole), Ok((found, device)));
-                    prop_assert_eq!(tenant(&[], [None; 3], &whole), Ok((found, device)));
+                    prop_assert_eq!(tenant(&server_names, proof, &whole), Ok((found, device)));
+                    prop_assert_eq!(tenant(&[], None, &whole), Ok((found, device)));
                 }
                 Err(NotNamed::Nothing) => prop_assert!(named.is_empty() && !username.contains('.')),
                 Err(NotNamed::Disagreement) => prop_assert!(named.iter().any(|slug| *slug != named[0])),

@@ -3,6 +3,7 @@
 mod certificates;
 mod copies;
 mod issued;
+mod precedence;
 mod webhook;
 
 use std::net::SocketAddr;

@@ -21,7 +21,8 @@ use tokio::sync::Semaphore;
 
 use self::health::{Failure, HashedLogin, Health};
 use crate::failures::Failures;
-use crate::identity::{Identity, LoggedIn};
+use crate::identity::LoggedIn;
+use crate::namesake;
 use crate::provider::{LoginFuture, LoginProvider, LoginRequest, Shown};
 use crate::refused::RefusedCause;
 
@@ -109,24 +110,13 @@ impl Webhooks {
     }
 
     /// Whether a service of the tenant decides about this login: the device shows a password, and its user name has no
-    /// credential.
+    /// credential, or one that only gives it its rights.
     pub(crate) fn decide_about(&self, request: &LoginRequest<'_>) -> bool {
         let shows_password = match request.shown {
             Shown::Password(_) | Shown::Secret(_) => true,
             Shown::Nothing | Shown::Token { .. } => false,
         };
-        let tenant = request.tenant;
-        let has_credential = |username| self.config.credential(tenant, &username).is_some();
-        shows_password
-            && self
-                .config
-                .objects(tenant)
-                .iter()
-                .any(|object| as_webhook(object).is_some())
-            && request
-                .username
-                .parse()
-                .is_ok_and(|username| !has_credential(username))
+        shows_password && is_asked_about(&self.config, request.tenant, request.username)
     }
 
     async fn ask_all(&self, request: &LoginRequest<'_>) -> Result<LoggedIn, RefusedCause> {
@@ -154,7 +144,7 @@ impl Webhooks {
             match is_allowed {
                 Ok(Ok(true)) => {
                     self.remember(entry, webhook);
-                    return self.logged_in(request, id, webhook);
+                    return self.logged_in(request, id);
                 }
                 Ok(Ok(false)) => {
                     (cause, counted) = (RefusedCause::WebhookRefused, Some(&self.failures));
@@ -248,19 +238,12 @@ impl Webhooks {
         &self,
         request: &LoginRequest<'_>,
         id: ObjectId,
-        webhook: &LoginWebhook,
     ) -> Result<LoggedIn, RefusedCause> {
         let username: DeviceUsername = request
             .username
             .parse()
             .map_err(|_invalid| RefusedCause::UnknownUser)?;
-        let tenant = request.tenant;
-        Ok(LoggedIn {
-            identity: Arc::new(Identity::of_object(tenant, id, username, None)),
-            policy: webhook
-                .policy
-                .resolved(|id| self.config.objects(tenant).policy(id)),
-        })
+        namesake::log_in(&self.config, (request.tenant, id), username, None)
     }
 
     fn is_remembered(&self, entry: Option<Entry>) -> bool {
@@ -284,6 +267,18 @@ impl Webhooks {
             *self.key.as_ref()?.digest(text.as_bytes()).as_bytes(),
         ))
     }
+}
+
+/// Whether a login webhook of the tenant decides about passwords for this user name.
+pub(crate) fn is_asked_about(config: &Config, tenant: TenantId, username: &str) -> bool {
+    let objects = config.objects(tenant);
+    let Some((_, webhook)) = objects.iter().find(|object| as_webhook(*object).is_some()) else {
+        return false;
+    };
+    username.parse().is_ok_and(|username| {
+        let found = config.credential(tenant, &username);
+        found.is_none_or(|(_, record)| record.decides_for(webhook))
+    })
 }
 
 impl LoginProvider for Webhooks {

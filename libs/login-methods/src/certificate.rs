@@ -18,6 +18,7 @@ use tessera_pem::PemError;
 use tessera_pem::search::Search;
 use tessera_tenancy::CertificateFingerprint;
 use x509_parser::certificate::X509Certificate;
+use x509_parser::extensions::ParsedExtension;
 use x509_parser::prelude::FromDer as _;
 
 pub use authority::{Authority, InvalidAuthority, NoPossession};
@@ -39,6 +40,8 @@ pub struct DeviceCertificate {
     pub fingerprint: CertificateFingerprint,
     /// SHA-256 of its issuer's name in DER form: the [`Authority::subject`] of the authority that issued it.
     pub issuer: CertificateFingerprint,
+    /// SHA-256 of its authority key identifier, if it has one: the [`Authority::key_id`] of that authority.
+    pub issuer_key: Option<CertificateFingerprint>,
 }
 
 /// Why a device's certificate is not accepted: what is wrong, and what was expected.
@@ -129,6 +132,13 @@ impl DeviceCertificate {
         Ok(Self {
             fingerprint: sha256(der),
             issuer: sha256(certificate.issuer().as_raw()),
+            issuer_key: certificate.iter_extensions().find_map(|extension| {
+                let ParsedExtension::AuthorityKeyIdentifier(id) = extension.parsed_extension()
+                else {
+                    return None;
+                };
+                Some(sha256(id.key_identifier.as_ref()?.0))
+            }),
         })
     }
 

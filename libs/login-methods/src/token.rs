@@ -122,8 +122,19 @@ pub enum TokenError {
     /// `iss` is another.
     #[error("the token's `iss` does not match the issuer")]
     Issuer,
+    /// It has no `iss`, and each issuer expects one.
+    #[error("the token has no `iss`, and no issuer is set up for such tokens")]
+    NoIssuer,
+    /// The tenant claim names another tenant, or none.
+    #[error("the token's claim `{claim}` is not the slug of this tenant")]
+    Tenant {
+        /// Its name.
+        claim: String,
+    },
     /// `aud` does not name the expected audience.
-    #[error("the token's `aud` does not include the issuer's configured audience")]
+    #[error(
+        "the token's `aud`, or the issuer's audience claim, does not include the issuer's configured audience"
+    )]
     Audience,
     /// `aud` names somebody else, and the issuer has no audience.
     #[error(
@@ -165,19 +176,54 @@ pub struct TokenVerifier {
     keys: KeySet,
 }
 
-/// The claim `iss` of a token that nobody has verified: says only which issuer is to verify it.
-pub fn issuer_of(token: &str) -> Option<String> {
-    let claims = Parts::split(token).ok()?.claims().ok()?;
-    claims.text("iss").map(str::to_owned)
+/// A token that nobody has verified. What it says tells only who is to verify it.
+#[expect(missing_debug_implementations, reason = "a token is a secret")]
+pub struct UnverifiedToken(Claims);
+
+impl UnverifiedToken {
+    /// `None`: the text is no token.
+    pub fn read(token: &str) -> Option<Self> {
+        Parts::split(token).ok()?.claims().ok().map(Self)
+    }
+
+    /// The slug in its audience `tessera:SLUG`.
+    pub fn tenant(&self) -> Option<&str> {
+        let mut audiences = self.0.texts("aud");
+        audiences.find_map(|audience| audience.strip_prefix(TENANT_AUDIENCE))
+    }
+
+    /// The slug of the tenant in which it is meant for an issuer of the tenant `owner`: the one in the issuer's tenant claim, or
+    /// else `owner`. `None`: it is meant for another issuer or application.
+    pub fn tenant_for(&self, issuer: &TokenIssuer, owner: &str) -> Option<String> {
+        let tenant = match &issuer.tenant_claim {
+            Some(claim) => self.0.single(claim)?,
+            None => owner.to_owned(),
+        };
+        let is_meant = check_addressees(issuer, &self.0, &tenant).is_ok();
+        is_meant.then_some(tenant)
+    }
+
+    /// The user name that an issuer would read in it.
+    pub fn username(&self, issuer: &TokenIssuer) -> Option<String> {
+        self.0.single(&issuer.username_claim)
+    }
 }
 
-/// The slug of the tenant that a token was made for: it has the audience `tessera:SLUG`. Nobody has verified the token, so
-/// this says only whose issuers are to verify it.
-pub fn tenant_of(token: &str) -> Option<String> {
-    let claims = Parts::split(token).ok()?.claims().ok()?;
-    let mut audiences = claims.texts("aud");
-    let slug = audiences.find_map(|audience| audience.strip_prefix(TENANT_AUDIENCE));
-    slug.map(str::to_owned)
+/// The claim `iss` of a token that nobody has verified, which is empty if it has none. `None`: the text is no token.
+pub fn issuer_of(token: &str) -> Option<String> {
+    let UnverifiedToken(claims) = UnverifiedToken::read(token)?;
+    claims
+        .text("iss")
+        .map(str::to_owned)
+        .or_else(|| claims.value("iss").is_none().then(String::new))
+}
+
+/// Whether a text that was read from an address has keys that some issuer could use.
+pub fn has_public_keys(jwks: &str) -> bool {
+    matches!(
+        KeySet::read_public(jwks),
+        Ok(_) | Err(InvalidKeys::Count { .. })
+    )
 }
 
 /// The audience that names the tenant with this slug.
@@ -205,7 +251,7 @@ impl TokenVerifier {
         let parts = Parts::split(token)?;
         self.keys.verify(&parts)?;
         let claims = parts.claims()?;
-        self.check_addressees(&claims, tenant)?;
+        check_addressees(&self.issuer, &claims, tenant)?;
         let expires_at_seconds = check_time(&claims, now_seconds)?;
         Ok(VerifiedToken {
             username: self.username(&claims)?,
@@ -227,25 +273,9 @@ impl TokenVerifier {
         self.keys.sign(claims)
     }
 
-    fn check_addressees(&self, claims: &Claims, tenant: &str) -> Result<(), TokenError> {
-        if claims.text("iss") != Some(self.issuer.issuer.as_str()) {
-            return Err(TokenError::Issuer);
-        }
-        // RFC 7519, 4.1.3: whoever is not named in `aud` must refuse the token.
-        let is_foreign =
-            || claims.value("aud").is_some() && !claims.names("aud", &audience_of(tenant));
-        match &self.issuer.audience {
-            Some(audience) if !claims.names("aud", audience) => Err(TokenError::Audience),
-            None if self.issuer.any_audience == Some(false) && is_foreign() => {
-                Err(TokenError::ForeignAudience)
-            }
-            Some(_) | None => Ok(()),
-        }
-    }
-
     fn username(&self, claims: &Claims) -> Result<DeviceUsername, TokenError> {
         let claim = &self.issuer.username_claim;
-        let text = claims.text(claim);
+        let text = claims.single(claim);
         let text = text.ok_or_else(|| wrong(claim, "a string: the device's username"))?;
         text.parse()
             .map_err(|error| wrong(claim, &format!("a valid username: it {error}")))
@@ -255,20 +285,20 @@ impl TokenVerifier {
         let Some(claim) = &self.issuer.client_id_claim else {
             return Ok(None);
         };
-        let text = claims.text(claim).filter(|text| !text.is_empty());
+        let text = claims.single(claim).filter(|text| !text.is_empty());
         match text {
-            Some(text) => Ok(Some(text.to_owned())),
+            Some(text) => Ok(Some(text)),
             None => Err(wrong(claim, "a string: the device's client ID")),
         }
     }
 
     fn variable_claims(&self, claims: &Claims) -> NamedValues {
-        let with_value = |name: &String| {
-            let value = claims.text_or_integer(name);
+        let with_value = |(name, claim): (&str, &str)| {
+            let value = claims.single(claim);
             let value = value.filter(|text| Variable::is_value(text));
-            (name.clone(), value.unwrap_or_default())
+            (name.to_owned(), value.unwrap_or_default())
         };
-        self.issuer.variable_claims.iter().map(with_value).collect()
+        self.issuer.variables().map(with_value).collect()
     }
 
     /// A token without the claim is refused: what its issuer forgot to restrict is not allowed.
@@ -277,7 +307,7 @@ impl TokenVerifier {
             return Ok(None);
         };
         let value = claims
-            .value(claim)
+            .named(claim)
             .ok_or_else(|| wrong(claim, "the statements of a policy"))?;
         match Statements::deserialize(value) {
             // Whoever writes the statements into a token can write the values there too.
@@ -296,6 +326,32 @@ impl TokenVerifier {
                 ))
             }
         }
+    }
+}
+
+/// Whether a token is from this issuer, and for this application and tenant.
+fn check_addressees(issuer: &TokenIssuer, claims: &Claims, tenant: &str) -> Result<(), TokenError> {
+    match claims.value("iss") {
+        None if issuer.issuer.is_empty() => {}
+        None => return Err(TokenError::NoIssuer),
+        Some(named) if *named == *issuer.issuer => {}
+        Some(_) => return Err(TokenError::Issuer),
+    }
+    if let Some(claim) = &issuer.tenant_claim
+        && claims.single(claim).as_deref() != Some(tenant)
+    {
+        let claim = claim.clone();
+        return Err(TokenError::Tenant { claim });
+    }
+    // RFC 7519, 4.1.3: whoever is not named in `aud` must refuse the token.
+    let claim = issuer.audience_claim.as_deref().unwrap_or("aud");
+    let is_foreign = || claims.named(claim).is_some() && !claims.names(claim, &audience_of(tenant));
+    match &issuer.audience {
+        Some(audience) if !claims.names(claim, audience) => Err(TokenError::Audience),
+        None if issuer.any_audience == Some(false) && is_foreign() => {
+            Err(TokenError::ForeignAudience)
+        }
+        Some(_) | None => Ok(()),
     }
 }
 

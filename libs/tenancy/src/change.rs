@@ -13,6 +13,8 @@
 mod frame_key;
 mod frame_members;
 
+use std::collections::BTreeMap;
+
 use serde::{Deserialize, Serialize};
 
 use crate::history::{ChangeId, Revision, TimelineId};
@@ -22,6 +24,7 @@ use crate::login::{CertificateFingerprint, PasswordHash, ScramKeys};
 use crate::names::{DeviceUsername, PlanSlug, TenantSlug};
 use crate::object::TenantObject;
 use crate::policy::{NamedValues, Policy};
+use crate::precedence::Precedence;
 use crate::secret::{KeyId, SecretDigest};
 use crate::settings::SettingValues;
 pub use frame_key::{FrameKey, FrameOpenError, SignedFrame};
@@ -73,6 +76,9 @@ pub struct CredentialRecord {
     /// Client certificates that are accepted: at most [`CredentialRecord::CERTIFICATES_MAX`].
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub certificates: Vec<CertificateFingerprint>,
+    /// Of those certificates that have one.
+    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+    pub precedences: BTreeMap<CertificateFingerprint, Precedence>,
     /// An [integration](crate::integration) manages it.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub integration: bool,
@@ -97,9 +103,35 @@ impl CredentialRecord {
             policy,
             passwords: Vec::new(),
             certificates: Vec::new(),
+            precedences: BTreeMap::new(),
             integration: false,
             labels: NamedValues::new(),
         }
+    }
+
+    /// Whether a device can log in with it alone.
+    pub const fn has_secret(&self) -> bool {
+        !(self.secrets.is_empty() && self.passwords.is_empty() && self.certificates.is_empty())
+    }
+
+    /// Whether a device that proves its user name through this `login` gets its policy and labels.
+    ///
+    /// The tenant gives out the names in certificates, but the users of an issuer or webhook may choose theirs. So these get
+    /// nothing of a credential that is a login itself. A policy that allows everything is never passed on, and neither is a
+    /// policy that would replace the bound on the statements in tokens.
+    pub const fn decides_for(&self, login: &TenantObject) -> bool {
+        let is_trusted = match login {
+            TenantObject::CertificateAuthority(_) => true,
+            TenantObject::TokenIssuer(issuer) => {
+                issuer.policy_claim.is_none() && !self.has_secret()
+            }
+            TenantObject::LoginWebhook(_) => !self.has_secret(),
+            TenantObject::Policy(_)
+            | TenantObject::EventWebhook(_)
+            | TenantObject::Ban(_)
+            | TenantObject::CustomDomain(_) => false,
+        };
+        is_trusted && !self.integration && !matches!(self.policy, Policy::AllowAll)
     }
 }
 

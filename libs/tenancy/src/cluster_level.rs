@@ -14,6 +14,9 @@ impl ClusterLevel {
     pub const FLOOR: Self = Self(6);
     /// The commands and rows by which the inbox makes room at a full tenant, and counts what integrations have delivered.
     pub const KEEPS_ACKNOWLEDGED: Self = Self(7);
+    /// Registrations have a [`Precedence`](crate::Precedence), policies name client identifiers, and issuers name the claims for
+    /// audience and tenant.
+    pub const LOGIN_RULES: Self = Self(7);
     /// The highest level that this version knows.
     pub const LATEST: Self = Self(7);
 }

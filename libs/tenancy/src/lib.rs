@@ -65,6 +65,7 @@ mod cluster_request;
 mod event_cursor;
 mod hex;
 mod key_file;
+mod precedence;
 mod response_size;
 mod spread;
 
@@ -105,6 +106,7 @@ pub use policy::{
     Action, Effect, NamedValues, Policy, PolicyError, Statement, Statements, TopicFault, Variable,
     VariableSource, VariableValues, Verdict, filter_covers,
 };
+pub use precedence::Precedence;
 pub use registry::choices::*;
 pub use registry::{
     LIMIT_COUNT, LIMITS, LimitCode, LimitKind, LimitRow, PlanDefaults, SETTINGS, SettingRow,

@@ -12,6 +12,7 @@ use serde::{Deserialize, Serialize};
 use crate::login::CertificateFingerprint;
 use crate::names::{HostName, ObjectName};
 use crate::policy::{Policy, Statements};
+use crate::precedence::Precedence;
 
 pub use self::ban::{AddressRange, AddressRangeError, Ban, BanIndex, BanSubject};
 pub use self::webhook::{
@@ -64,7 +65,7 @@ pub struct SharedPolicy {
 pub struct TokenIssuer {
     /// Unique among the tenant's issuers.
     pub name: ObjectName,
-    /// What the claim `iss` must be.
+    /// What the claim `iss` must be. Empty: its tokens have none.
     pub issuer: String,
     /// What the claim `aud` must be or contain.
     #[serde(default, skip_serializing_if = "Option::is_none")]
@@ -73,6 +74,12 @@ pub struct TokenIssuer {
     /// the tenant. `None`: nobody has decided, and it may.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub any_audience: Option<bool>,
+    /// The claim that has the audience, if it is not `aud`.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub audience_claim: Option<String>,
+    /// The claim that must be the tenant's slug.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub tenant_claim: Option<String>,
     /// The keys that sign tokens.
     pub keys: TokenKeys,
     /// The algorithms that may be used. At least one.
@@ -85,11 +92,14 @@ pub struct TokenIssuer {
     /// The claim with the statements of a policy. The device may do what both policies allow.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub policy_claim: Option<String>,
-    /// The claims that `{claim.NAME}` can name. A connection keeps only these.
+    /// The claims that `{claim.NAME}` can name, each as `NAME` or `NAME=CLAIM`. A connection keeps only these.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub variable_claims: Vec<String>,
     /// What its devices may do.
     pub policy: Policy,
+    /// Only nodes get it.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub precedence: Option<Precedence>,
 }
 
 /// Where the keys of an issuer are.
@@ -134,6 +144,12 @@ pub struct CertificateAuthority {
     pub username_from: CertificateField,
     /// What its devices may do.
     pub policy: Policy,
+    /// Only nodes get it.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub precedence: Option<Precedence>,
+    /// SHA-256 of its subject key identifier, which tells authorities of one name apart. It comes with `precedence`.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub key_id: Option<CertificateFingerprint>,
 }
 
 /// A part of a certificate that can be a user name.
@@ -253,6 +269,19 @@ impl TenantObject {
         }
     }
 
+    /// Its precedence, if it has one.
+    pub const fn precedence(&self) -> Option<Precedence> {
+        match self {
+            Self::TokenIssuer(object) => object.precedence,
+            Self::CertificateAuthority(object) => object.precedence,
+            Self::Policy(_)
+            | Self::LoginWebhook(_)
+            | Self::EventWebhook(_)
+            | Self::Ban(_)
+            | Self::CustomDomain(_) => None,
+        }
+    }
+
     /// Whether it is a custom domain.
     pub const fn is_custom_domain(&self) -> bool {
         matches!(self, Self::CustomDomain(_))
@@ -275,15 +304,19 @@ impl TokenIssuer {
 
     /// Whether a claim is among its variable claims.
     pub fn has_variable_claim(&self, name: &str) -> bool {
-        self.variable_claims.iter().any(|claim| claim == name)
+        self.variables().any(|(variable, _)| variable == name)
+    }
+
+    /// The `NAME` of each `{claim.NAME}` that it fills in, and the claim that has its value.
+    pub fn variables(&self) -> impl Iterator<Item = (&str, &str)> {
+        let entries = self.variable_claims.iter();
+        entries.map(|entry| entry.split_once('=').unwrap_or((entry, entry)))
     }
 
     /// Whether it accepts the tokens that an identity provider makes for other applications, although nobody has said
     /// that it should. Only older versions stored such issuers.
     pub const fn lacks_audience(&self) -> bool {
-        matches!(self.keys, TokenKeys::Url(_))
-            && self.audience.is_none()
-            && self.any_audience.is_none()
+        self.audience.is_none() && self.any_audience.is_none()
     }
 }
 
@@ -349,6 +382,9 @@ mod tests {
                 client_id_claim: None,
                 policy_claim: None,
                 variable_claims: Vec::new(),
+                audience_claim: None,
+                tenant_claim: None,
+                precedence: None,
                 policy: policy.clone(),
             }),
             &json!({"type": "token_issuer", "name": "main", "issuer": "https://login.example.com",
@@ -361,6 +397,8 @@ mod tests {
                 certificate: "PEM".into(),
                 subject: CertificateFingerprint::from_bytes([0xab; 32]),
                 username_from: CertificateField::CommonName,
+                precedence: None,
+                key_id: None,
                 policy: policy.clone(),
             }),
             &json!({"type": "certificate_authority", "name": "main", "certificate": "PEM", "subject": "ab".repeat(32),

@@ -16,7 +16,8 @@
 //! `{label.NAME}` and `{claim.NAME}` are levels too, and [`Policy::bound`] fills them in. Without a valid value they are
 //! treated like such a name.
 //!
-//! `connect` is the one action without topics. It is allowed unless a statement denies it.
+//! The topics of `connect` are client identifiers, and it may have none, which means all. It is allowed unless a statement
+//! denies it, or statements allow it only for other identifiers.
 //!
 //! On the wire a policy is the word `allow_all`, its statements, or the id of a shared policy. Another form will have
 //! another name, which a version that does not know it refuses.
@@ -64,7 +65,7 @@ pub struct Statement {
     pub effect: Effect,
     /// What it is about.
     pub actions: Vec<Action>,
-    /// Topic filters, which may hold variables. None if the action is `connect`.
+    /// Topic filters, which may hold variables. Client identifiers if the action is `connect`.
     pub topics: Vec<String>,
 }
 
@@ -146,8 +147,8 @@ pub enum PolicyError {
         /// Which one.
         statement: usize,
     },
-    /// `connect` beside topics or another action.
-    #[error("a `connect` statement cannot have topics or other actions")]
+    /// `connect` beside another action.
+    #[error("a `connect` statement cannot have other actions")]
     ConnectAlone {
         /// Which one.
         statement: usize,
@@ -217,7 +218,7 @@ impl Policy {
         }
     }
 
-    /// Whether a device may connect.
+    /// Whether some client identifier may connect: no statement denies it for all.
     pub fn allows_connect(&self) -> bool {
         match self {
             Self::AllowAll => true,
@@ -287,14 +288,13 @@ impl Statements {
         client_id: &[u8],
         topics: &[u8],
     ) -> Verdict {
-        if action == Action::Connect {
-            let denied = self.find(Effect::Deny, action, |_| true);
-            return denied.map_or(Verdict::Allowed, Verdict::DeniedBy);
-        }
         let variables = Variables {
             username: Some(username.as_str().as_bytes()),
             client_id: Some(client_id),
         };
+        if action == Action::Connect {
+            return self.judge_connect(&variables, client_id);
+        }
         let any = |one: &Statement, fits: fn(&[u8], &Variables<'_>, &[u8]) -> bool| {
             let mut filters = one.topics.iter().map(String::as_bytes);
             filters.any(|filter| fits(filter, &variables, topics))
@@ -341,9 +341,33 @@ impl Statements {
         verdict
     }
 
-    /// Whether a device may connect.
+    /// See [`Policy::allows_connect`].
     pub fn allows_connect(&self) -> bool {
-        self.find(Effect::Deny, Action::Connect, |_| true).is_none()
+        let is_for_all = |one: &Statement| one.topics.is_empty();
+        self.find(Effect::Deny, Action::Connect, is_for_all)
+            .is_none()
+    }
+
+    /// Whether a `connect` statement has client identifiers.
+    pub fn names_client_ids(&self) -> bool {
+        let mut statements = self.0.iter();
+        statements.any(|one| one.is_about(Action::Connect) && !one.topics.is_empty())
+    }
+
+    fn judge_connect(&self, variables: &Variables<'_>, client_id: &[u8]) -> Verdict {
+        let find = |effect, fits: fn(&[u8], &Variables<'_>, &[u8]) -> bool| {
+            self.find(effect, Action::Connect, |one| {
+                let mut filters = one.topics.iter().map(String::as_bytes);
+                one.topics.is_empty() || filters.any(|filter| fits(filter, variables, client_id))
+            })
+        };
+        if let Some(denied) = find(Effect::Deny, overlaps) {
+            return Verdict::DeniedBy(denied);
+        }
+        if self.topics(Effect::Allow, Action::Connect).next().is_none() {
+            return Verdict::Allowed;
+        }
+        find(Effect::Allow, covers).map_or(Verdict::NotAllowed, Verdict::AllowedBy)
     }
 
     /// The index of the first statement with this effect that is about the action and fits.
@@ -421,13 +445,11 @@ fn check_statement(statement: usize, given: &Statement) -> Result<(), PolicyErro
         return Err(PolicyError::NoAction { statement });
     }
     let count = given.topics.len();
-    if given.actions.contains(&Action::Connect) {
-        return match (given.actions.len(), count) {
-            (1, 0) => Ok(()),
-            _ => Err(PolicyError::ConnectAlone { statement }),
-        };
+    let is_connect = given.actions.contains(&Action::Connect);
+    if is_connect && given.actions.len() > 1 {
+        return Err(PolicyError::ConnectAlone { statement });
     }
-    if count == 0 || count > Statements::TOPICS_MAX {
+    if (count == 0 && !is_connect) || count > Statements::TOPICS_MAX {
         return Err(PolicyError::TopicCount { statement, count });
     }
     for (topic, text) in given.topics.iter().enumerate() {

@@ -1,6 +1,6 @@
 //! A tenant's objects in a draft: shared policies, token issuers, certificate authorities, webhooks.
 
-use tessera_tenancy::{ObjectId, TenantId, TenantObject};
+use tessera_tenancy::{ObjectId, Precedence, TenantId, TenantObject};
 
 use super::{Draft, DraftError, InvalidChange, Purpose};
 use crate::disk::DiskError;
@@ -16,7 +16,10 @@ impl Draft<'_> {
         object: &TenantObject,
     ) -> Result<(), DraftError> {
         let encoded = rows::encode_object(object);
-        if encoded.len() > TenantObject::JSON_BYTES_MAX {
+        let added = object
+            .precedence()
+            .map_or(0, |_| Precedence::JSON_BYTES_MAX);
+        if encoded.len() > TenantObject::JSON_BYTES_MAX + added {
             let bytes = encoded.len();
             return Err(InvalidChange::ObjectTooLarge { bytes }.into());
         }
@@ -31,8 +34,9 @@ impl Draft<'_> {
             (Some(_), Purpose::Snapshot) => return Err(InvalidChange::Repeated.into()),
             (Some(former), Purpose::Changes) => self.forget_object(tenant, id, &former),
         }
-        if let Some(hint) = LoginHint::of_object(object) {
-            let key = keys::hint(self.bank, hint, tenant, id.as_bytes());
+        for hint in LoginHint::of_object(object) {
+            let hint = (hint, object.precedence());
+            let key = keys::indexed_hint(self.bank, hint, tenant, id.as_bytes());
             self.put(key, Vec::new());
         }
         self.put(keys::object(tenant, self.bank, id), encoded);
@@ -63,8 +67,9 @@ impl Draft<'_> {
 
     fn forget_object(&mut self, tenant: TenantId, id: ObjectId, former: &TenantObject) {
         self.delete(keys::object(tenant, self.bank, id));
-        if let Some(hint) = LoginHint::of_object(former) {
-            self.delete(keys::hint(self.bank, hint, tenant, id.as_bytes()));
+        for hint in LoginHint::of_object(former) {
+            let hint = (hint, former.precedence());
+            self.delete(keys::indexed_hint(self.bank, hint, tenant, id.as_bytes()));
         }
     }
 

@@ -46,6 +46,9 @@ pub(crate) fn issuer(issuer: &str) -> TenantObject {
         client_id_claim: None,
         policy_claim: None,
         variable_claims: Vec::new(),
+        audience_claim: None,
+        tenant_claim: None,
+        precedence: None,
         policy: Policy::AllowAll,
     })
 }
@@ -56,6 +59,8 @@ fn authority() -> TenantObject {
         certificate: "PEM".into(),
         subject: SUBJECT,
         username_from: CertificateField::CommonName,
+        precedence: None,
+        key_id: None,
         policy: Policy::AllowAll,
     })
 }

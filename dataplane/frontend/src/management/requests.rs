@@ -126,12 +126,12 @@ impl Frontend {
             {
                 return Ok(belongs_to_integration());
             }
-            ClientRequest::Disconnect => self.disconnect(tenant, &client).await,
+            ClientRequest::Disconnect => self.state.disconnect(tenant, &client).await,
             ClientRequest::DeleteSession => match owner_of(client.as_bytes()) {
                 Some(integration) => {
                     return self.remove_unknown_integration(tenant, integration).await;
                 }
-                None => self.delete_session(tenant, &client).await?,
+                None => self.state.delete_session(tenant, &client).await?,
             },
             ClientRequest::Subscriptions { after, limit } => {
                 let page = self.subscriptions(tenant, client, after, items(limit));

@@ -20,6 +20,8 @@ pub(crate) enum EndReason {
     TokenExpired,
     /// The policy needs a claim of the client's token that the connection has not kept.
     VariableClaimsChanged,
+    /// A credential of the client's name has begun or ceased to give it its rights.
+    LoginChanged,
     /// The policy denies to connect now.
     ConnectDenied,
     /// The credential's policy does not allow all of the client's subscriptions any more.
@@ -54,6 +56,7 @@ impl EndReason {
             | Self::CredentialRevoked
             | Self::TokenExpired
             | Self::VariableClaimsChanged
+            | Self::LoginChanged
             | Self::ConnectDenied
             | Self::TenantClosed
             | Self::EndedByOperator
@@ -76,7 +79,9 @@ impl EndReason {
             Self::CredentialRevoked | Self::ConnectDenied | Self::SubscriptionDenied => {
                 ReasonCode::NotAuthorized
             }
-            Self::TokenExpired | Self::VariableClaimsChanged => ReasonCode::MaximumConnectTime,
+            Self::TokenExpired | Self::VariableClaimsChanged | Self::LoginChanged => {
+                ReasonCode::MaximumConnectTime
+            }
             Self::TenantClosed | Self::EndedByOperator | Self::SessionChanged | Self::Banned => {
                 ReasonCode::AdministrativeAction
             }
@@ -97,9 +102,10 @@ impl EndReason {
             Self::Stalled => "limit_reached",
             Self::CredentialRevoked => "credential_revoked",
             Self::TokenExpired => "token_expired",
-            Self::ConnectDenied | Self::SubscriptionDenied | Self::VariableClaimsChanged => {
-                "policy_denied"
-            }
+            Self::ConnectDenied
+            | Self::SubscriptionDenied
+            | Self::VariableClaimsChanged
+            | Self::LoginChanged => "policy_denied",
             Self::TenantClosed => "tenant_closed",
             Self::EndedByOperator | Self::SessionChanged => "ended_by_operator",
             Self::Banned => "banned",
@@ -116,7 +122,7 @@ impl EndReason {
     pub(crate) const fn text(self) -> &'static str {
         match self {
             Self::TakenOver => "another connection took this client identifier",
-            Self::SessionChanged => "the session was changed over the REST API; connect again",
+            Self::SessionChanged => "the server has changed or ended the session; connect again",
             Self::KeepAliveTimeout => "nothing was heard for 1.5 times the keep alive",
             Self::Stalled => {
                 "the client's queue is full, and it has taken no message for 5 seconds"
@@ -126,6 +132,7 @@ impl EndReason {
             Self::VariableClaimsChanged => {
                 "the issuer's variable claims have changed; connect again"
             }
+            Self::LoginChanged => "the credential with this username has changed; connect again",
             Self::ConnectDenied => "the credential's policy no longer allows connecting",
             Self::SubscriptionDenied => "the credential's policy denies a subscription now",
             Self::TenantClosed => "the tenant is suspended or deleted",

@@ -138,7 +138,7 @@ impl PublisherRights {
                 match policy_of_issuer(&objects, publisher) {
                     Some((policy, claims)) => {
                         // Its claims are not stored with a message, no more than its name.
-                        let for_any = |policy: Policy| policy.for_any_claims(claims);
+                        let for_any = |policy: Policy| policy.for_any_claims(&claims);
                         (true, self.rights(tenant, policy, None, for_any)?)
                     }
                     None => (false, Rights::All),
@@ -174,15 +174,16 @@ impl PublisherRights {
 fn policy_of_issuer(
     objects: &TenantObjects,
     publisher: PrincipalId,
-) -> Option<(&Policy, &[String])> {
+) -> Option<(&Policy, Vec<&str>)> {
     let mut its = objects
         .iter()
         .filter(|(id, _)| is_device_of(publisher, *id));
     its.find_map(|(_, object)| {
         if let TenantObject::TokenIssuer(issuer) = object {
-            return Some((&issuer.policy, &issuer.variable_claims[..]));
+            let names = issuer.variables().map(|(name, _)| name);
+            return Some((&issuer.policy, names.collect()));
         }
-        Some((object.policy_of_devices()?, &[][..]))
+        Some((object.policy_of_devices()?, Vec::new()))
     })
 }
 

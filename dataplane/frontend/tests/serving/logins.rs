@@ -108,6 +108,9 @@ pub(crate) fn set_issuer() -> (TenantId, ChangeBody) {
         client_id_claim: None,
         policy_claim: None,
         variable_claims: Vec::new(),
+        audience_claim: None,
+        tenant_claim: None,
+        precedence: None,
         policy: Policy::AllowAll,
     });
     let id = ObjectId::from_bytes([5; 16]);
@@ -214,4 +217,54 @@ async fn a_credential_that_denies_connect_ends_and_refuses_the_tokens_of_its_use
         ReasonCode::NotAuthorized
     );
     other.expect_nothing().await;
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_policy_that_binds_the_client_identifier_ends_and_refuses_others() {
+    let harness = Harness::start().await;
+    let (own, other) = (Hello::new(ACME, "one"), Hello::new(ACME, "other"));
+    let mut staying = harness.connected(&own).await;
+    let mut leaving = harness.connected(&other).await;
+    harness.change(set_policy(
+        ACME,
+        "one",
+        &[(Effect::Allow, Action::Connect, "{username}")],
+    ));
+    assert_eq!(leaving.ended_with().await, ReasonCode::NotAuthorized);
+    let answer = harness.device().await.hello(&other).await;
+    assert_eq!(answer.reason, ReasonCode::NotAuthorized);
+    staying.expect_nothing().await;
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_token_user_gets_the_policy_of_a_new_credential_and_keeps_its_session() {
+    let harness = Harness::start().await;
+    harness.change(set_issuer());
+    let connect = async || {
+        let mut device = harness.device().await;
+        let hello = Hello::persistent(ACME, "phone");
+        let answer = device.hello_with_password(&hello, &token("ada")).await;
+        (answer.session_present, device)
+    };
+    let (_, mut first) = connect().await;
+    let set = |topic| {
+        let mut change = set_policy(ACME, "ada", &[(Effect::Allow, Action::Subscribe, topic)]);
+        if let ChangeBody::Credential { record, .. } = &mut change.1 {
+            record.secrets.clear();
+        }
+        harness.change(change);
+    };
+    set("a");
+    assert_eq!(first.ended_with().await, ReasonCode::MaximumConnectTime);
+    let (is_present, mut second) = connect().await;
+    assert!(is_present);
+    assert_eq!(
+        second.subscribe("b", Qos::AtMostOnce).await,
+        [ReasonCode::NotAuthorized]
+    );
+    set("b");
+    assert_eq!(
+        second.subscribe("b", Qos::AtMostOnce).await,
+        [ReasonCode::Success]
+    );
 }

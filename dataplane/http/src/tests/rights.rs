@@ -164,6 +164,9 @@ async fn a_token_logs_in_until_its_issuer_has_another_key() {
             client_id_claim: None,
             policy_claim: None,
             variable_claims: Vec::new(),
+            audience_claim: None,
+            tenant_claim: None,
+            precedence: None,
             policy: Policy::AllowAll,
         });
         rig.change(ChangeBody::Object {

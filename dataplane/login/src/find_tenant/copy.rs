@@ -4,10 +4,11 @@ use std::fmt;
 
 use futures_util::future::BoxFuture;
 use tessera_config::{LoginHint, TenantName};
-use tessera_login_methods::certificate::{CHAIN_LEN_MAX, DeviceCertificate};
-use tessera_login_methods::token::tenant_of;
+use tessera_login_methods::token::UnverifiedToken;
 
 use super::TenantFinder;
+use super::certificate::{authority_hints, chain_of};
+use crate::issued::{for_each_addressee, tenants_with_issuer};
 use crate::peer::HttpCaller;
 use crate::provider::{Attempt, Shown};
 use crate::tenant_names::slug_in_server_name;
@@ -31,6 +32,23 @@ impl TenantFinder {
         let shown = Shown::read(attempt.password);
         copier.copy(self.first_names(attempt, &shown)).await
             && copier.copy(self.further_names(attempt, &shown)).await
+            && copier.copy(self.claimed_names(attempt, &shown)).await
+    }
+
+    /// The tenants that a token names in the tenant claims of the issuers that were copied before.
+    fn claimed_names(&self, attempt: &Attempt<'_>, shown: &Shown<'_>) -> Vec<TenantName> {
+        let mut names = Vec::new();
+        if let Shown::Token { text, issuer } = shown
+            && self.slugs_in_server_names(attempt).is_empty()
+            && let Some(token) = UnverifiedToken::read(text)
+        {
+            let tenants = tenants_with_issuer(&self.config, issuer);
+            for_each_addressee(&self.config, &tenants, &token, |own, slug| {
+                let name = own.tenant_claim.as_ref().and_then(|_| slug_name(slug));
+                names.extend(name.filter(|name| !names.contains(name)));
+            });
+        }
+        names
     }
 
     /// The names that always count: server names, the secret and the token's audience.
@@ -46,7 +64,7 @@ impl TenantFinder {
         }
         names.extend(match shown {
             Shown::Secret(secret) => Some(TenantName::KeyId(secret.key_id())),
-            Shown::Token { text, .. } => tenant_of(text).and_then(|slug| slug_name(&slug)),
+            Shown::Token { text, .. } => audience_of(text).and_then(|slug| slug_name(&slug)),
             Shown::Nothing | Shown::Password(_) => None,
         });
         names
@@ -60,24 +78,17 @@ impl TenantFinder {
         }
         let mut hints = Vec::new();
         if let Shown::Token { text, issuer } = shown
-            && tenant_of(text)
+            && !issuer.is_empty()
+            && audience_of(text)
                 .and_then(|slug| self.tenant(&slug))
                 .is_none()
         {
             hints.push(LoginHint::of_token_issuer(issuer));
         }
-        let chain = attempt.peer.certificates().iter().take(CHAIN_LEN_MAX);
-        let chain = Vec::from_iter(chain.map_while(|der| DeviceCertificate::read(der).ok()));
-        hints.extend(
-            chain
-                .first()
-                .map(|own| LoginHint::of_certificate(&own.fingerprint)),
-        );
-        hints.extend(
-            chain
-                .iter()
-                .map(|one| LoginHint::of_certificate_issuer(&one.issuer)),
-        );
+        let chain = chain_of(attempt);
+        let own = chain.first().map(|own| &own.fingerprint);
+        hints.extend(own.map(LoginHint::of_certificate));
+        hints.extend(authority_hints(&chain));
         let slug = attempt
             .username
             .and_then(|name| slug_name(name.split_once('.')?.0));
@@ -87,6 +98,11 @@ impl TenantFinder {
             .chain(slug)
             .collect()
     }
+}
+
+/// The slug in a token's audience.
+fn audience_of(token: &str) -> Option<String> {
+    UnverifiedToken::read(token)?.tenant().map(str::to_owned)
 }
 
 fn slug_name(text: &str) -> Option<TenantName> {

@@ -6,12 +6,12 @@ use rcgen::{
 use tessera_login_methods::certificate::{Authority, CertificateError, DeviceCertificate};
 use tessera_tenancy::object::{CertificateAuthority, CertificateField};
 use tessera_tenancy::{
-    ChangeBody, CredentialId, CredentialRecord, GeneratedSecret, ObjectId, Policy, PrincipalId,
-    SecretKind, TenantObject,
+    Action, ChangeBody, CredentialId, CredentialRecord, GeneratedSecret, ObjectId, Policy,
+    PrincipalId, SecretKind, TenantObject,
 };
 
 use super::{
-    ACME, BETA, Node, Sent, behind, credential, denying, random, tenant, with_password,
+    ACME, BETA, Node, Sent, allow, behind, credential, denying, random, tenant, with_password,
     with_secrets,
 };
 use crate::failures::FAILURES_MAX;
@@ -20,16 +20,16 @@ use crate::{RefusedCause, is_device_of};
 
 const OBJECT: ObjectId = ObjectId::from_bytes([5; 16]);
 
-type AuthorityKey = CertifiedIssuer<'static, KeyPair>;
+pub(super) type AuthorityKey = CertifiedIssuer<'static, KeyPair>;
 
-fn params(common_name: &str) -> CertificateParams {
+pub(super) fn params(common_name: &str) -> CertificateParams {
     let mut params = CertificateParams::default();
     let name = &mut params.distinguished_name;
     name.push(DnType::CommonName, common_name);
     params
 }
 
-fn authority(common_name: &str) -> AuthorityKey {
+pub(super) fn authority(common_name: &str) -> AuthorityKey {
     let mut params = params(common_name);
     params.is_ca = IsCa::Ca(BasicConstraints::Unconstrained);
     params.key_usages = vec![KeyUsagePurpose::KeyCertSign];
@@ -46,6 +46,8 @@ fn set_authority_as(node: &mut Node, slug: &str, id: ObjectId, issuer: &Authorit
         subject: Authority::read(&issuer.pem()).unwrap().subject(),
         certificate: issuer.pem(),
         username_from: CertificateField::CommonName,
+        precedence: None,
+        key_id: None,
         policy: Policy::AllowAll,
     });
     node.change(slug, ChangeBody::Object { id, object });
@@ -410,4 +412,49 @@ async fn a_node_that_copies_tenants_sees_all_that_have_an_authority() {
         .unwrap();
     assert_eq!(partial.tenant_count(), Ok(1));
     assert!(node.log_in(&device).await.is_err());
+}
+
+#[tokio::test(start_paused = true)]
+async fn the_credential_of_a_certificates_name_gives_its_policy_and_labels() {
+    let (mut node, issuer) = (Node::new(), authority("devices"));
+    set_authority(&mut node, ACME, &issuer);
+    let certificate = with_certificate(&issuer, "pump");
+    let before = node.log_in(&certificate).await.unwrap().identity;
+    let mut record = with_password("pump", "secret");
+    record.policy = allow("{label.site}/#");
+    record.labels = [("site".to_owned(), "berlin".to_owned())].into();
+    node.set_credential(ACME, record.clone());
+    assert_eq!(
+        node.login.current_policy(&before),
+        Err(RefusedCause::LoginChanged)
+    );
+    let device = node.log_in(&certificate).await.unwrap();
+    assert_eq!(device.identity.credential(), Some(credential("pump")));
+    assert!(device.may(Action::Publish, b"c", b"berlin/up"));
+    assert!(!device.may(Action::Publish, b"c", b"paris/up"));
+    assert_eq!(
+        node.login.current_policy(&device.identity),
+        Ok(device.policy)
+    );
+    assert!(node.login.may_take_over(&device.identity, before.principal));
+    // It still relies on the authority.
+    node.change(ACME, ChangeBody::ObjectRemoved { id: OBJECT });
+    assert!(node.login.current_policy(&device.identity).is_err());
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_credential_with_certificates_keeps_out_all_others_of_its_name() {
+    let (mut node, issuer) = (Node::new(), authority("devices"));
+    set_authority(&mut node, ACME, &issuer);
+    let [stolen, successor] = ["pump"; 2].map(|name| with_certificate(&issuer, name));
+    let thief = node.log_in(&stolen).await.unwrap().identity;
+    node.set_credential(ACME, accepting(with_secrets("pump", &[]), &successor));
+    node.log_in(&successor).await.unwrap();
+    for sent in [stolen.clone(), beside(&stolen, "pump", "unused")] {
+        assert_eq!(node.refusal(&sent).await.0, RefusedCause::OtherCertificate);
+    }
+    assert_eq!(
+        node.login.current_policy(&thief),
+        Err(RefusedCause::OtherCertificate)
+    );
 }

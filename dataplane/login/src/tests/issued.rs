@@ -2,32 +2,36 @@
 
 use std::collections::VecDeque;
 use std::sync::Arc;
+use std::time::Duration;
 
 use jsonwebtoken::jwk::Jwk;
 use jsonwebtoken::{Algorithm, EncodingKey, Header, encode};
 use parking_lot::Mutex;
 use rcgen::KeyPair;
 use serde_json::{Value, json};
+use tessera_login_methods::token::TokenError;
 use tessera_tenancy::object::{TokenAlgorithm, TokenIssuer, TokenKeys};
 use tessera_tenancy::{Action, ChangeBody, ObjectId, Policy, TenantObject, TenantStatus};
 
-use super::{ACME, BETA, NOW, Node, Sent, allow, behind, sent, tenant, with_password};
+use super::{
+    ACME, BETA, NOW, Node, Sent, allow, behind, sent, tenant, with_password, with_secrets,
+};
 use crate::issued::CANDIDATES_MAX;
 use crate::keys::BETWEEN_READS;
 use crate::signatures::IN_PLACE_MAX;
 use crate::{KeySource, KeysFuture, RefusedCause, is_device_of};
 
-const ISSUER: &str = "https://login.example.com";
+pub(super) const ISSUER: &str = "https://login.example.com";
 const OBJECT: ObjectId = ObjectId::from_bytes([5; 16]);
 
 /// A key of an issuer.
-struct Signer {
+pub(super) struct Signer {
     key: EncodingKey,
     id: &'static str,
 }
 
 impl Signer {
-    fn new(id: &'static str) -> Self {
+    pub(super) fn new(id: &'static str) -> Self {
         let pair = KeyPair::generate_for(&rcgen::PKCS_ECDSA_P256_SHA256).unwrap();
         Self {
             key: EncodingKey::from_ec_der(pair.serialized_der()),
@@ -36,7 +40,7 @@ impl Signer {
     }
 
     /// A set with this key alone.
-    fn keys(&self) -> String {
+    pub(super) fn keys(&self) -> String {
         let jwk = Jwk::from_encoding_key(&self.key, Algorithm::ES256).unwrap();
         let mut jwk = serde_json::to_value(jwk).unwrap();
         jwk["kid"] = self.id.into();
@@ -47,7 +51,7 @@ impl Signer {
         self.sign(&json!({"iss": ISSUER, "sub": username, "exp": NOW + 60}))
     }
 
-    fn sign(&self, claims: &Value) -> String {
+    pub(super) fn sign(&self, claims: &Value) -> String {
         let header = Header {
             kid: Some(self.id.to_owned()),
             ..Header::new(Algorithm::ES256)
@@ -56,7 +60,7 @@ impl Signer {
     }
 }
 
-fn issuer(keys: TokenKeys) -> TokenIssuer {
+pub(super) fn issuer(keys: TokenKeys) -> TokenIssuer {
     TokenIssuer {
         name: "main".parse().unwrap(),
         issuer: ISSUER.into(),
@@ -68,6 +72,9 @@ fn issuer(keys: TokenKeys) -> TokenIssuer {
         client_id_claim: None,
         policy_claim: None,
         variable_claims: Vec::new(),
+        audience_claim: None,
+        tenant_claim: None,
+        precedence: None,
         policy: Policy::AllowAll,
     }
 }
@@ -156,7 +163,7 @@ async fn if_keys_do_not_tell_the_tenant_the_device_must_name_it() {
         let device = node.log_in(&sent("acme.x", &token)).await.unwrap();
         assert_eq!(device.identity.tenant, tenant(ACME));
     }
-    // So many tenants are not tried.
+    // However many follow, the first ones are tried.
     let mut node = Node::new();
     set_issuer(&mut node, ACME, own);
     for letter in ('c'..).take(CANDIDATES_MAX) {
@@ -165,8 +172,9 @@ async fn if_keys_do_not_tell_the_tenant_the_device_must_name_it() {
         let keys = TokenKeys::Inline(Signer::new("1").keys());
         set_issuer(&mut node, &slug, issuer(keys));
     }
-    assert!(node.log_in(&sent("", &token)).await.is_err());
-    node.log_in(&sent("acme.x", &token)).await.unwrap();
+    for username in ["", "acme.x"] {
+        node.log_in(&sent(username, &token)).await.unwrap();
+    }
 }
 
 #[tokio::test(start_paused = true)]
@@ -447,5 +455,74 @@ async fn a_token_is_a_reason_to_copy_other_tenants_only_if_it_names_none() {
         let partial = node.use_partial_node();
         node.log_in(&sent("", &token)).await.unwrap();
         assert_eq!(partial.tenant_count(), Ok(copies));
+    }
+}
+
+#[tokio::test(start_paused = true)]
+async fn all_tenants_share_each_read_of_an_address_and_a_failed_one_is_soon_repeated() {
+    let (source, signer) = (Arc::<ScriptedKeys>::default(), Signer::new("1"));
+    let mut node = Node::with_key_source(Arc::new(Arc::clone(&source)));
+    let slugs = Vec::from_iter(('c'..='z').map(|letter| format!("{letter}-tenant")));
+    for slug in &slugs {
+        node.set_tenant(slug, TenantStatus::Active);
+        set_issuer(&mut node, slug, issuer(TokenKeys::Url(ISSUER.into())));
+    }
+    let device = |slug: &String| sent(&format!("{slug}.x"), &signer.token("x"));
+    assert_eq!(
+        node.refusal(&device(&slugs[0])).await.0,
+        RefusedCause::NoKeys
+    );
+    source.texts.lock().extend([signer.keys()]);
+    tokio::time::advance(Duration::from_secs(1)).await;
+    for slug in &slugs {
+        node.log_in(&device(slug)).await.unwrap();
+    }
+    assert_eq!(*source.asked.lock(), 2);
+    // Each tenant has kept them.
+    node.restart(Arc::new(Arc::<ScriptedKeys>::default()));
+    node.log_in(&device(&slugs[9])).await.unwrap();
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_token_without_iss_gets_in_where_its_tenant_is_named() {
+    let (mut node, signer) = (Node::new(), Signer::new("1"));
+    let mut own = issuer(TokenKeys::Inline(signer.keys()));
+    set_issuer(&mut node, ACME, own.clone());
+    let token = signer.sign(&json!({"sub": "x", "exp": NOW + 60}));
+    let named = [
+        sent("acme.x", &token),
+        behind("acme.mqtt.example.com", sent("x", &token)),
+    ];
+    for device in &named {
+        assert_eq!(node.refusal(device).await.0, TokenError::NoIssuer.into());
+    }
+    own.issuer.clear();
+    set_issuer(&mut node, ACME, own);
+    for device in &named {
+        node.log_in(device).await.unwrap();
+    }
+    for device in [sent("x", &token), sent("acme.x", &signer.token("x"))] {
+        assert!(node.log_in(&device).await.is_err(), "{device:?}");
+    }
+}
+
+#[tokio::test(start_paused = true)]
+async fn only_a_credential_without_a_secret_gives_a_token_its_policy() {
+    let (mut node, signer) = (Node::new(), Signer::new("1"));
+    let own = TokenIssuer {
+        policy: allow("users/#"),
+        ..issuer(TokenKeys::Inline(signer.keys()))
+    };
+    set_issuer(&mut node, ACME, own);
+    for (mut record, policy, expected) in [
+        (with_secrets("x", &[]), allow("staff/#"), allow("staff/#")),
+        (with_secrets("x", &[]), Policy::AllowAll, allow("users/#")),
+        (with_password("x", "secret"), allow("#"), allow("users/#")),
+    ] {
+        record.policy = policy;
+        node.set_credential(ACME, record);
+        let device = node.log_in(&sent("", &signer.token("x"))).await.unwrap();
+        assert_eq!(device.policy, expected);
+        assert_eq!(node.login.current_policy(&device.identity), Ok(expected));
     }
 }

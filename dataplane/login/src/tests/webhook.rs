@@ -4,7 +4,7 @@ use tessera_egress::testing::{TestReaction, TestServer};
 use tessera_tenancy::object::{LoginWebhook, WebhookSecret};
 use tessera_tenancy::{ChangeBody, ObjectId, Policy, TenantObject};
 
-use super::{ACME, BETA, Node, sent, with_password};
+use super::{ACME, BETA, Node, allow, sent, with_password, with_secrets};
 use crate::{LoginOptions, RefusedCause};
 
 const OBJECT: ObjectId = ObjectId::from_bytes([6; 16]);
@@ -124,4 +124,16 @@ async fn a_site_is_not_told_of_wrong_passwords_while_the_service_answers_with_er
     let refused = node.log_in(&sent("acme.last", "broken")).await.unwrap_err();
     assert_eq!(refused.cause.name(), "webhook_failed");
     assert_eq!(server.waiting_requests(), asked, "guesses stay limited");
+}
+
+#[tokio::test]
+async fn the_service_decides_about_a_credential_that_has_only_a_policy() {
+    let (_server, mut node) = start().await;
+    let mut record = with_secrets("sensor", &[]);
+    record.policy = allow("up");
+    node.set_credential(ACME, record);
+    let device = node.log_in(&sent("acme.sensor", "right")).await.unwrap();
+    assert_eq!(device.policy, allow("up"));
+    let refused = node.log_in(&sent("acme.sensor", "wrong")).await;
+    assert_eq!(refused.unwrap_err().cause, RefusedCause::WebhookRefused);
 }

@@ -6,6 +6,7 @@ use tessera_tenancy::encoding::to_utf8;
 use tessera_tenancy::object::CertificateField;
 use tessera_tenancy::{CertificateFingerprint, DeviceUsername};
 use x509_parser::certificate::X509Certificate;
+use x509_parser::extensions::ParsedExtension;
 
 use super::{
     CHAIN_LEN_MAX, CertificateError, InvalidPem, certificates, end_entity, names, parse, path,
@@ -120,6 +121,22 @@ impl Authority {
     /// SHA-256 of its name in DER form: the [`super::DeviceCertificate::issuer`] of what it issues.
     pub const fn subject(&self) -> CertificateFingerprint {
         self.subject
+    }
+
+    /// SHA-256 of its subject key identifier, if it has one: the [`super::DeviceCertificate::issuer_key`] of what it issues.
+    pub fn key_id(&self) -> Option<CertificateFingerprint> {
+        parse(&self.der)?.iter_extensions().find_map(|extension| {
+            let ParsedExtension::SubjectKeyIdentifier(id) = extension.parsed_extension() else {
+                return None;
+            };
+            Some(sha256(id.0))
+        })
+    }
+
+    /// Whether another certificate has its name and its key, so that both accept the same devices.
+    pub fn is_renewed_by(&self, other: &Self) -> bool {
+        self.subject == other.subject
+            && self.anchor.subject_public_key_info == other.anchor.subject_public_key_info
     }
 
     /// Its last second, in Unix time. From then on, no device can log in with it.

@@ -66,9 +66,29 @@ impl Claims {
         self.0.get(name)?.as_str()
     }
 
-    /// A text, or the digits of a whole number.
-    pub(super) fn text_or_integer(&self, name: &str) -> Option<String> {
-        match self.0.get(name)? {
+    /// The claim that an issuer names: by its own name, by a path with dots, or by a JSON pointer (RFC 6901).
+    pub(super) fn named(&self, name: &str) -> Option<&Value> {
+        if let Some(value) = self.0.get(name) {
+            return Some(value);
+        }
+        let (separator, path) = name
+            .strip_prefix('/')
+            .map_or(('.', name), |path| ('/', path));
+        let mut keys = path
+            .split(separator)
+            .map(|key| key.replace("~1", "/").replace("~0", "~"));
+        let first = self.0.get(&keys.next()?)?;
+        keys.try_fold(first, |value, key| value.get(key))
+    }
+
+    /// The text or whole number in such a claim, also as the only entry of a list.
+    pub(super) fn single(&self, name: &str) -> Option<String> {
+        let value = self.named(name)?;
+        let only = match value.as_array().map(Vec::as_slice) {
+            Some([only]) => only,
+            Some(_) | None => value,
+        };
+        match only {
             Value::String(text) => Some(text.clone()),
             Value::Number(number) if !number.is_f64() => Some(number.to_string()),
             Value::Number(_)
@@ -86,7 +106,7 @@ impl Claims {
 
     /// The text of a claim, or all texts if it is a list.
     pub(super) fn texts(&self, name: &str) -> impl Iterator<Item = &str> {
-        let several = match self.0.get(name) {
+        let several = match self.named(name) {
             Some(Value::Array(several)) => several.as_slice(),
             Some(only) => std::slice::from_ref(only),
             None => &[],

@@ -89,6 +89,9 @@ fn issuer() -> TokenIssuer {
         client_id_claim: None,
         policy_claim: None,
         variable_claims: Vec::new(),
+        audience_claim: None,
+        tenant_claim: None,
+        precedence: None,
         policy: Policy::AllowAll,
     }
 }
@@ -487,6 +490,59 @@ fn a_set_of_keys_has_bounds() {
     for wrong in ["", "[]", "{}", r#"{"keys":{}}"#, &long] {
         let refusal = TokenVerifier::new(&issuer(), wrong).unwrap_err();
         assert_eq!(refusal, InvalidKeys::Form);
+    }
+}
+
+#[test]
+fn a_claim_may_be_nested_named_by_a_url_or_a_list_of_one() {
+    let signer = Signer::es256();
+    let mut claims = claims_with("https://example.com/site", json!("berlin"));
+    claims["app"] = json!({"user": ["ada"], "floor": 3});
+    claims["https://example.com/all"] = json!({"wing": "east"});
+    claims["teams"] = json!(["a", "b"]);
+    let variables = [
+        "site=https://example.com/site",
+        "app.floor",
+        "wing=/https:~1~1example.com~1all/wing",
+        "teams",
+    ];
+    let issuer = TokenIssuer {
+        username_claim: "app.user".into(),
+        variable_claims: variables.map(str::to_owned).into(),
+        ..issuer()
+    };
+    let verified = verifier(&issuer, &[signer.jwk()]).verify(&signer.sign(&claims), TENANT, NOW);
+    let verified = verified.unwrap();
+    assert_eq!(verified.username.as_str(), "ada");
+    let expected = json!({"site": "berlin", "app.floor": "3", "wing": "east", "teams": ""});
+    assert_eq!(json!(verified.claims), expected);
+}
+
+#[test]
+fn other_claims_may_have_the_audience_and_must_name_exactly_the_tenant() {
+    let signer = Signer::es256();
+    let issuer = TokenIssuer {
+        audience: Some("app".into()),
+        audience_claim: Some("client_id".into()),
+        tenant_claim: Some("custom:tenant".into()),
+        ..issuer()
+    };
+    let other_tenant = Err(TokenError::Tenant {
+        claim: "custom:tenant".into(),
+    });
+    for (client, tenant, expected) in [
+        ("app", json!(TENANT), Ok(())),
+        ("app", json!([TENANT]), Ok(())),
+        ("shop", json!(TENANT), Err(TokenError::Audience)),
+        ("app", json!("beta"), other_tenant.clone()),
+        ("app", json!([TENANT, "beta"]), other_tenant.clone()),
+        ("app", Value::Null, other_tenant),
+    ] {
+        let mut claims = claims_with("client_id", json!(client));
+        claims["custom:tenant"] = tenant;
+        let verified =
+            verifier(&issuer, &[signer.jwk()]).verify(&signer.sign(&claims), TENANT, NOW);
+        assert_eq!(verified.map(drop), expected, "{claims}");
     }
 }
 

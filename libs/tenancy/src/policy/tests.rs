@@ -297,9 +297,41 @@ fn connecting_is_allowed_unless_it_is_denied() {
         actions: vec![Action::Connect, Action::Publish],
         ..connect(Effect::Deny, &[])
     };
-    for wrong in [connect(Effect::Deny, &["a"]), mixed] {
-        let refused = Statements::try_from(vec![wrong]);
-        assert_eq!(refused, Err(PolicyError::ConnectAlone { statement: 0 }));
+    let refused = Statements::try_from(vec![mixed]);
+    assert_eq!(refused, Err(PolicyError::ConnectAlone { statement: 0 }));
+}
+
+#[test]
+fn a_policy_binds_the_client_identifier() {
+    let connect = |effect, topics: &[&str]| Statement {
+        actions: vec![Action::Connect],
+        ..statement(effect, topics)
+    };
+    let bound = policy(vec![
+        connect(
+            Effect::Allow,
+            &["{username}", "{username}/+", "{label.serial}"],
+        ),
+        connect(Effect::Deny, &["{username}/admin"]),
+    ]);
+    assert!(bound.allows_connect());
+    let only_denying = policy(vec![connect(Effect::Deny, &["other"])]);
+    let username = "pump".parse().unwrap();
+    for (client_id, if_bound, if_denying) in [
+        ("pump", true, true),
+        ("pump/left", true, true),
+        ("pump/admin", false, true),
+        ("other", false, false),
+        ("{label.serial}", false, true),
+        ("", false, true),
+        ("#", false, false),
+    ] {
+        let may = |of: &Policy| of.allows(Action::Connect, &username, client_id.as_bytes(), b"");
+        assert_eq!(
+            (may(&bound), may(&only_denying)),
+            (if_bound, if_denying),
+            "{client_id}"
+        );
     }
 }
 

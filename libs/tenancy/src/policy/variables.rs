@@ -164,10 +164,9 @@ impl Policy {
     /// The policy for a device whose token is no longer known: each of these claims allows any level, and denies none.
     /// Like a [bound](Self::bound) one, it is never stored or sent.
     #[must_use]
-    pub fn for_any_claims(self, claims: &[String]) -> Self {
-        let is_meant = |one: Variable<'_>| {
-            one.source == VariableSource::Claim && claims.iter().any(|name| name == one.name)
-        };
+    pub fn for_any_claims(self, claims: &[&str]) -> Self {
+        let is_meant =
+            |one: Variable<'_>| one.source == VariableSource::Claim && claims.contains(&one.name);
         self.with_filters(|effect, filter| match effect {
             Effect::Allow => Some(substituted(filter, |one| is_meant(one).then_some("+"))),
             Effect::Deny => (!variables_in(filter).any(is_meant)).then(|| filter.to_owned()),

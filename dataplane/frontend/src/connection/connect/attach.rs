@@ -21,6 +21,38 @@ use crate::tenant::Tenant;
 /// How long a client waits until its previous connection handles no more packets. Longer than any step of that one.
 const PREVIOUS_WAIT_MAX: Duration = Duration::from_secs(60);
 
+impl FrontendState {
+    /// A credential always gets the client identifier that equals its name, so that no other login can keep its device out. The
+    /// session of such a login ends, because its subscriptions and messages are not the device's.
+    async fn attach_as(
+        &self,
+        identity: &Identity,
+        request: &mut AttachRequest,
+    ) -> Result<Attached, AttachError> {
+        let may_take_over = |owner| self.login.may_take_over(identity, owner);
+        let mut other = None;
+        let noting = |owner| {
+            other = Some(owner);
+            may_take_over(owner)
+        };
+        let outcome = self.inbox.attach_or_take_over(request, noting).await;
+        let is_taken = matches!(outcome, Err(AttachError::OtherPrincipal));
+        let Some(other) = other.filter(|other| {
+            is_taken && !may_take_over(*other) && identity.owns(request.client.as_bytes())
+        }) else {
+            return outcome;
+        };
+        // Boxed, because few connections get here, and all would need the memory.
+        Box::pin(async {
+            if let Err(error) = self.end_session(identity.tenant, &request.client, other).await {
+                tracing::debug!(tenant = %identity.tenant, %error, "the session of another login was not ended");
+            }
+            self.inbox.attach_or_take_over(request, may_take_over).await
+        })
+        .await
+    }
+}
+
 impl Connecting {
     pub(super) async fn attach(
         &mut self,
@@ -31,7 +63,7 @@ impl Connecting {
         outbox: &Arc<Outbox>,
         arrived_ms: u64,
     ) -> Result<Attached, Refusal> {
-        let request = AttachRequest {
+        let mut request = AttachRequest {
             tenant: tenant.id,
             log: self.attach_log(request, (tenant, identity), &client),
             client,
@@ -43,10 +75,9 @@ impl Connecting {
             will: self.link.inbound.take_will(),
         };
         let state = Arc::clone(&self.state);
-        let may_take_over = |owner| state.login.may_take_over(identity, owner);
         let attached = tokio::select! {
             biased;
-            attached = state.inbox.attach_or_take_over(request, may_take_over) => attached,
+            attached = state.attach_as(identity, &mut request) => attached,
             () = cut_off(&state, tenant.id) => return Err(unavailable(&Transient::NoLease)),
             () = self.closed_by_client() => {
                 let text = "the client closed the connection before its session was open";

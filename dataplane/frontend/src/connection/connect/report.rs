@@ -161,9 +161,15 @@ impl FrontendState {
         if *cause == RefusedCause::Suspended && username.contains(NAME_PREFIX) {
             return;
         }
-        self.report_attempt(*tenant, attempt, cause.name(), |slug, username| {
-            cause.explanation(slug, username)
-        });
+        let report = |tenant| {
+            self.report_attempt(tenant, attempt, cause.name(), |slug, username| {
+                cause.explanation(slug, username)
+            });
+        };
+        if let RefusedCause::SeveralTenants(tenants) = cause {
+            return tenants.iter().copied().map(Some).for_each(report);
+        }
+        report(*tenant);
     }
 
     /// A device has closed its connection before the answer to its login.

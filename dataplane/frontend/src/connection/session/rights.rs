@@ -7,8 +7,8 @@ use std::sync::Arc;
 
 use tessera_login::{Login, RefusedCause};
 use tessera_mqtt::Message;
-use tessera_tenancy::Action;
 use tessera_tenancy::integration::owner_of;
+use tessera_tenancy::{Action, is_http_client};
 
 use super::{CachedDecision, Session};
 use crate::outbox::{EndReason, Outbox};
@@ -45,6 +45,10 @@ impl Session {
     pub(crate) fn update_policy(&mut self, login: &Login) -> Result<(), EndReason> {
         let policy = login.current_policy(&self.device.identity);
         self.device.policy = policy.map_err(|cause| end_reason(&cause))?;
+        let client = self.outbox.client().as_bytes();
+        if !is_http_client(client) && !self.device.may_connect_as(client) {
+            return Err(EndReason::ConnectDenied);
+        }
         // The last topic stays, because a preview of the next change judges it.
         if let Some(mut decision) = self.publish_decision.take() {
             decision.is_allowed = self.may(decision.action, &decision.topic);
@@ -80,11 +84,14 @@ pub(crate) fn end_behind(outbox: &Outbox, lag: ConfigLag) {
 pub(crate) const fn end_reason(cause: &RefusedCause) -> EndReason {
     match cause {
         RefusedCause::UnknownTenant | RefusedCause::Suspended => EndReason::TenantClosed,
-        RefusedCause::ConnectDenied => EndReason::ConnectDenied,
+        RefusedCause::ConnectDenied | RefusedCause::ClientIdDenied => EndReason::ConnectDenied,
+        RefusedCause::LoginChanged => EndReason::LoginChanged,
         RefusedCause::Unavailable => EndReason::ConfigBehind,
         // A token is verified only once. Later, only its issuer's variable claims can stop fitting it.
         RefusedCause::Token(_) => EndReason::VariableClaimsChanged,
         RefusedCause::NotNamed(_)
+        | RefusedCause::SeveralTenants(_)
+        | RefusedCause::OtherCertificate
         | RefusedCause::UnknownUser
         | RefusedCause::WrongSecret
         | RefusedCause::WrongPassword

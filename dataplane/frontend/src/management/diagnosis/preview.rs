@@ -10,7 +10,9 @@ use std::time::Duration;
 use tessera_login::{Identity, Proof};
 use tessera_shard::{ReadError, StepBudget};
 use tessera_tenancy::diagnosis::{Preview, PreviewEffect, PreviewExample};
-use tessera_tenancy::{Action, ObjectId, Policy, Statements, TenantId, TenantObject};
+use tessera_tenancy::{
+    Action, ObjectId, Policy, Statements, TenantId, TenantObject, is_http_client,
+};
 use tokio::time::{Instant, sleep};
 
 use crate::connected::mailboxes::MailboxRequest;
@@ -80,6 +82,13 @@ impl Frontend {
             let Dependence::Own(bound) = dependence else {
                 continue;
             };
+            let (identity, client) = (outbox.identity(), outbox.client().as_bytes());
+            if !is_http_client(client)
+                && !bound.allows(Action::Connect, &identity.username, client, &[])
+            {
+                preview.count(Some(connect_denied(outbox)));
+                continue;
+            }
             let request = |reply| MailboxRequest::Preview(bound.clone(), reply);
             replies.push(self.state.mailboxes.post(outbox, request));
             if replies.len() % STEP_CONNECTIONS == 0 {
@@ -149,7 +158,7 @@ fn dependence(
     };
     let credential = config.credential(tenant, &identity.username);
     let is_of_credential = credential.is_some_and(|(_, record)| record.policy == wanted);
-    let Proof::Object(login) = identity.proof else {
+    let (Proof::Object(login), None) = (identity.proof, identity.credential()) else {
         return (is_of_credential && identity.credential().is_some()).then(own)?;
     };
     let objects = config.objects(tenant);

@@ -195,3 +195,34 @@ async fn publish_once(cluster: &Cluster, node: u64, payload: &str) {
         publish.dup = true;
     }
 }
+
+#[tokio::test(start_paused = true)]
+async fn a_credential_gets_the_client_identifier_of_its_name_from_any_other_login() {
+    let cluster = Cluster::start().await;
+    cluster.change(&set_issuer());
+    let own = Hello::persistent(ACME, "one");
+    for (node, taken) in [
+        (1, Hello::new(ACME, "one")),
+        (2, Hello::new(ACME, "one")),
+        (1, Hello::persistent(ACME, "one")),
+        (2, Hello::persistent(ACME, "one")),
+    ] {
+        let mut app = cluster.device(node).await;
+        let answer = app.hello_with_password(&taken, &token("ada")).await;
+        assert_eq!(answer.reason, ReasonCode::Success);
+        let mut device = cluster.device(1).await;
+        let answer = device.hello(&own).await;
+        assert_eq!(
+            (answer.reason, answer.session_present),
+            (ReasonCode::Success, false)
+        );
+        assert_eq!(app.ended_with().await, ReasonCode::AdministrativeAction);
+        let mut app = cluster.device(node).await;
+        let answer = app.hello_with_password(&taken, &token("ada")).await;
+        assert_eq!(answer.reason, ReasonCode::ClientIdentifierNotValid);
+        // Ends the session, for the next round.
+        let device = cluster.connected(node, &Hello::new(ACME, "one")).await;
+        device.farewell().await;
+    }
+    cluster.stop().await;
+}

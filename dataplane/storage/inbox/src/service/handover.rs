@@ -18,22 +18,22 @@ impl Inbox {
     /// accepts.
     pub async fn attach_or_take_over(
         &self,
-        mut request: AttachRequest,
-        may_take_over: impl Fn(PrincipalId) -> bool,
+        request: &mut AttachRequest,
+        mut may_take_over: impl FnMut(PrincipalId) -> bool,
     ) -> Result<Attached, AttachError> {
         let own = request.principal;
-        match self.attach_for(&request, own).await {
+        match self.attach_for(request, own).await {
             Err(AttachError::OtherPrincipal) => {}
             outcome => return outcome,
         }
         // Boxed, because few connections get here, and all would need the memory.
         let take_over = async {
-            request.principal = match self.owning_principal(&request).await? {
+            request.principal = match self.owning_principal(request).await? {
                 Some(owner) if owner == own || may_take_over(owner) => owner,
                 Some(_) => return Err(AttachError::OtherPrincipal),
                 None => own,
             };
-            self.attach_for(&request, own).await
+            self.attach_for(request, own).await
         };
         Box::pin(take_over).await
     }

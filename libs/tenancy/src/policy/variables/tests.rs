@@ -90,7 +90,7 @@ proptest! {
             let is_kept = policy.allows_publisher(Action::Publish, Some(&username), topic.as_bytes());
             prop_assert_eq!(is_kept, expected, "stored {}", topic);
             // A stored message whose token is forgotten is not lost.
-            let forgotten = bound(&written.clone().for_any_claims(&["x".to_owned()]), value);
+            let forgotten = bound(&written.clone().for_any_claims(&["x"]), value);
             prop_assert!(!expected || forgotten.allows_publisher(Action::Publish, None, topic.as_bytes()), "{}", topic);
         }
         let levels = ["a", "$s", own, own, "+", "+", "#"];
@@ -137,7 +137,7 @@ fn a_label_is_no_claim() {
     let of = |values| allowed(written.clone().bound(values));
     assert_eq!(of(VariableValues::of_labels(&values)), [true, false]);
     assert_eq!(of(VariableValues::of_claims(&values)), [false, true]);
-    let for_any = |name: &str| allowed(written.clone().for_any_claims(&[name.to_owned()]));
+    let for_any = |name: &str| allowed(written.clone().for_any_claims(&[name]));
     assert_eq!(for_any("x"), [false, true]);
     assert_eq!(for_any("y"), [false, false]);
 }
