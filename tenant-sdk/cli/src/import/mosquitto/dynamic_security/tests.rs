@@ -125,7 +125,7 @@ fn the_first_rule_that_matches_decides_or_the_device_may_do_less() {
     check(
         &["send deny a/{x}", "send allow a/#", "send allow {x}"],
         "allow publish a/#; deny publish a/+",
-        "it is left out",
+        "the rule is left out",
     );
     let many = Vec::from_iter((0..200).map(|number| format!("send allow topic/number/{number}")));
     let many = Vec::from_iter(many.iter().map(String::as_str));
@@ -210,9 +210,11 @@ fn clients_with_the_same_roles_share_their_statements_and_remarks() {
     let found = read(file.to_string().as_bytes(), None).unwrap();
     assert_eq!(found.remarks.len(), 1);
     assert!(found.remarks[0].text.starts_with("d0, and 999 more"));
-    let address = |device: &Device| match &device.rights {
-        Rights::NewPolicy { statements, .. } => statements.as_slice().as_ptr(),
-        other => panic!("{other:?}"),
+    let address = |device: &Device| {
+        let Rights::NewPolicy { statements, .. } = &device.rights else {
+            panic!("{device:?}")
+        };
+        statements.as_slice().as_ptr()
     };
     assert_eq!(address(&found.devices[0]), address(&found.devices[999]));
 }
