@@ -36,8 +36,10 @@ create function tessera_is_later_certificate(tenant bytea, certificate bytea, si
 -- An issuer competes with those of its name that share an audience with it, and an authority with its own certificate.
 create function tessera_is_later_object(tenant bytea, object jsonb, since bigint) returns boolean
     language sql stable security definer
-    return exists (
-        select from (
+    return coalesce((
+        select coalesce(first.registered_since, 0) < since and first.tenant_id <> tenant
+            and (other.organization_id = (select organization_id from tenants where tenant_id = tenant)) is not true
+        from (
             (select tenant_id, registered_since, body from tenant_objects
                 where type = 'token_issuer' and body ->> 'issuer' = nullif(object ->> 'issuer', '')
                 order by registered_since nulls first limit 16)
@@ -46,9 +48,8 @@ create function tessera_is_later_object(tenant bytea, object jsonb, since bigint
                 where type = 'certificate_authority' and body ->> 'subject' = object ->> 'subject'
                 order by registered_since nulls first limit 16)) as first
         join tenants other using (tenant_id)
-        where coalesce(first.registered_since, 0) < since and first.tenant_id <> tenant
-            and (other.organization_id = (select organization_id from tenants where tenant_id = tenant)) is not true
-            and case when object ? 'subject' then body -> 'certificate' = object -> 'certificate'
-                when object ->> 'audience' like 'tessera:%' then false
-                when object ->> 'any_audience' = 'true' or (not body ? 'audience' and body ->> 'any_audience' is distinct from 'false') then true
-                else body -> 'audience' is not distinct from object -> 'audience' end);
+        where case when object ? 'subject' then body -> 'certificate' = object -> 'certificate'
+            when object ->> 'audience' like 'tessera:%' then false
+            when object ->> 'any_audience' = 'true' or (not body ? 'audience' and body ->> 'any_audience' is distinct from 'false') then true
+            else body -> 'audience' is not distinct from object -> 'audience' end
+        order by first.registered_since nulls first limit 1), false);

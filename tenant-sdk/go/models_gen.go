@@ -537,6 +537,10 @@ type Credential struct {
 	LastUsedAt time.Time `json:"last_used_at,omitzero"`
 	// What the device sends as MQTT user name: `<tenant slug>.<username>`.
 	MQTTUsername string `json:"mqtt_username"`
+	// After a write: another organization has registered one of its certificates earlier, and comes first at an address
+	// that names no tenant. So its devices must connect to their tenant's server name, or send `TENANT.NAME` as their user
+	// name.
+	NeedsServerName bool `json:"needs_server_name,omitzero"`
 	// Its password that was chosen or imported. One that was changed in version 0.5.0 or before may have two, the newest
 	// first.
 	Passwords []LivePassword `json:"passwords,omitzero"`
@@ -2113,6 +2117,10 @@ type ObjectInfo struct {
 	ManagedBy string `json:"managed_by,omitzero"`
 	// Its name, unique among the tenant's objects of its type.
 	Name string `json:"name"`
+	// After a write: another organization has registered this authority or issuer earlier, and comes first at an address
+	// that names no tenant. So its devices must connect to their tenant's server name, or send `TENANT.NAME` as their user
+	// name.
+	NeedsServerName bool `json:"needs_server_name,omitzero"`
 	// The number in its `ETag`.
 	Revision int64 `json:"revision"`
 	// When it was last changed.
@@ -2543,6 +2551,9 @@ type PolicyTest struct {
 	Credential *string `json:"credential,omitzero"`
 	// What `{label.NAME}` stands for. These take precedence over the labels of the credential.
 	Labels map[string]string `json:"labels,omitzero"`
+	// The name or id of the certificate authority, token issuer or login webhook that confirms `username`, in place of a
+	// policy. Then it is also decided whether a credential of that name gives the rights.
+	Login *string `json:"login,omitzero"`
 	// Statements that are not saved, in place of `policy_name`.
 	Policy *Policy `json:"policy,omitzero"`
 	// The name of a shared policy, in place of that of the credential. Without a credential, `username` says who asks.
@@ -3714,6 +3725,9 @@ const (
 
 // TokenIssuer says who issues tokens (JWT) for devices. The token is the MQTT password. It holds until 30 seconds
 // after its `exp`.
+//
+// A claim is named as it stands in the token. A nested one has a path, such as `firebase.tenant`, or a JSON pointer. A
+// list of one value counts as that value.
 type TokenIssuer struct {
 	Versioned
 	ObjectInfo
@@ -3726,9 +3740,11 @@ type TokenIssuer struct {
 	// What the claim `aud` must be or contain. With `tessera:` and the tenant's slug in that claim, a token names its
 	// tenant, whoever else registers the same issuer. An empty text removes it.
 	Audience string `json:"audience,omitzero"`
+	// The claim that has the audience, such as `client_id`. Default: `aud`. An empty text removes it.
+	AudienceClaim string `json:"audience_claim,omitzero"`
 	// The claim that the client identifier must be equal to. An empty text removes it.
 	ClientIDClaim string `json:"client_id_claim,omitzero"`
-	// What the claim `iss` must be.
+	// What the claim `iss` must be. If this is empty, its tokens have none, and their devices must name their tenant.
 	Issuer string `json:"issuer"`
 	// The keys that sign tokens: a JSON Web Key Set (RFC 7517). A shared key that comes without `k` keeps the value that
 	// the issuer has under its `kid`.
@@ -3742,6 +3758,9 @@ type TokenIssuer struct {
 	PolicyClaim string `json:"policy_claim,omitzero"`
 	// The name of a shared policy, in place of `policy`.
 	PolicyName string `json:"policy_name,omitzero"`
+	// The claim that must be the tenant's slug. With it, the issuer of a template may have any `audience`. An empty text
+	// removes it.
+	TenantClaim string `json:"tenant_claim,omitzero"`
 	// The claim that is the device's user name. Default: `sub`.
 	UsernameClaim string `json:"username_claim,omitzero"`
 	// The claims that its policy can use as `{claim.NAME}`.
@@ -3763,11 +3782,13 @@ type TokenIssuerPut struct {
 	// What the claim `aud` must be or contain. With `tessera:` and the tenant's slug in that claim, a token names its
 	// tenant, whoever else registers the same issuer. An empty text removes it.
 	Audience *string `json:"audience,omitzero"`
+	// The claim that has the audience, such as `client_id`. Default: `aud`. An empty text removes it.
+	AudienceClaim *string `json:"audience_claim,omitzero"`
 	// The claim that the client identifier must be equal to. An empty text removes it.
 	ClientIDClaim *string `json:"client_id_claim,omitzero"`
 	// In place of `policy`: its devices may do everything in their tenant.
 	Everything *bool `json:"everything,omitzero"`
-	// What the claim `iss` must be.
+	// What the claim `iss` must be. If this is empty, its tokens have none, and their devices must name their tenant.
 	Issuer string `json:"issuer"`
 	// The keys that sign tokens: a JSON Web Key Set (RFC 7517). A shared key that comes without `k` keeps the value that
 	// the issuer has under its `kid`.
@@ -3781,10 +3802,13 @@ type TokenIssuerPut struct {
 	PolicyClaim *string `json:"policy_claim,omitzero"`
 	// The name of a shared policy, in place of `policy`.
 	PolicyName *string `json:"policy_name,omitzero"`
+	// The claim that must be the tenant's slug. With it, the issuer of a template may have any `audience`. An empty text
+	// removes it.
+	TenantClaim *string `json:"tenant_claim,omitzero"`
 	// The claim that is the device's user name. Default: `sub`.
 	UsernameClaim *string `json:"username_claim,omitzero"`
-	// At most 8 claims that its policy can use as `{claim.NAME}`. Their values are strings or whole numbers. If the policy
-	// uses a claim that is added here or removed, connected devices have to connect again.
+	// At most 8 claims that its policy can use as `{claim.NAME}`, each as `NAME` or `NAME=CLAIM`. Their values are strings
+	// or whole numbers. If the policy uses a claim that is added here or removed, connected devices have to connect again.
 	VariableClaims []string `json:"variable_claims,omitzero"`
 }
 

@@ -54,10 +54,14 @@ pub fn check_token_issuer(
 ) -> Result<TokenIssuer, Violation> {
     (issuer.audience, issuer.any_audience) = audience(&issuer, former)?;
     keep_omitted(&mut issuer, former);
-    check_display("/issuer", &issuer.issuer, TEXT_LEN_MAX)?;
+    if !issuer.issuer.is_empty() {
+        check_display("/issuer", &issuer.issuer, TEXT_LEN_MAX)?;
+    }
     check_display("/username_claim", &issuer.username_claim, TEXT_LEN_MAX)?;
     for (pointer, text) in [
         ("/audience", &issuer.audience),
+        ("/audience_claim", &issuer.audience_claim),
+        ("/tenant_claim", &issuer.tenant_claim),
         ("/client_id_claim", &issuer.client_id_claim),
         ("/policy_claim", &issuer.policy_claim),
     ] {
@@ -87,6 +91,14 @@ fn keep_omitted(issuer: &mut TokenIssuer, former: Option<&TokenIssuer>) {
         issuer.client_id_claim.take(),
         former.and_then(|former| former.client_id_claim.as_deref()),
     );
+    issuer.audience_claim = given_or_kept(
+        issuer.audience_claim.take(),
+        former.and_then(|former| former.audience_claim.as_deref()),
+    );
+    issuer.tenant_claim = given_or_kept(
+        issuer.tenant_claim.take(),
+        former.and_then(|former| former.tenant_claim.as_deref()),
+    );
     issuer.policy_claim = given_or_kept(
         issuer.policy_claim.take(),
         former.and_then(|former| former.policy_claim.as_deref()),
@@ -109,13 +121,15 @@ fn check_variable_claims(claims: &[String]) -> Result<(), Violation> {
     each.try_for_each(|(at, name)| check_variable_claim(&format!("/variable_claims/{at}"), name))
 }
 
-/// The name of a claim that a policy can use.
-pub fn check_variable_claim(pointer: &str, name: &str) -> Result<(), Violation> {
+/// A claim that a policy can use: `NAME`, or `NAME=CLAIM`.
+pub fn check_variable_claim(pointer: &str, entry: &str) -> Result<(), Violation> {
+    let (name, claim) = entry.split_once('=').unwrap_or((entry, entry));
     if VariableSource::Claim.is_name(name) {
-        return Ok(());
+        check_display(pointer, claim, TEXT_LEN_MAX)?;
+        return check_display(pointer, entry, TEXT_LEN_MAX);
     }
     let detail = format!(
-        "must have 1 to {} characters of A-Z a-z 0-9 . _ : -",
+        "must have 1 to {} characters of A-Z a-z 0-9 . _ : -, or be such a name for another claim: NAME=CLAIM",
         Variable::NAME_LEN_MAX
     );
     Err(Violation::new(pointer, "invalid_value", detail))

@@ -137,7 +137,7 @@ impl Contents {
 
     /// The copy of one of its objects for a tenant. `policy_id` finds that tenant's policy by its name.
     ///
-    /// All copies of a token issuer have the same keys, so only the audience keeps one tenant's tokens out of the others.
+    /// All copies of a token issuer have the same keys, so only the audience or the tenant claim keeps one tenant's tokens out of the others.
     pub fn copy_for(
         &self,
         tenant: &TenantSlug,
@@ -146,7 +146,11 @@ impl Contents {
     ) -> TenantObject {
         let mut copy = object.clone();
         if let TenantObject::TokenIssuer(issuer) = &mut copy {
-            issuer.audience = Some(audience_of(tenant.as_str()));
+            if issuer.tenant_claim.is_none()
+                || issuer.audience.as_deref().is_none_or(|one| one == AUDIENCE)
+            {
+                issuer.audience = Some(audience_of(tenant.as_str()));
+            }
             issuer.any_audience = None;
             if let Policy::Shared(id) = issuer.policy {
                 let policy = self.objects.get(&id);

@@ -301,12 +301,16 @@ fn password() -> TextRule {
 
 fn variable_claim() -> TextRule {
     TextRule {
-        description: "The name of a claim that a policy can use as `{claim.NAME}`.",
+        description: "A claim that a policy can use as `{claim.NAME}`: `NAME`, or `NAME=CLAIM`.",
         example: "site",
         ..rule(
             "VariableClaim",
-            Variable::NAME_LEN_MAX,
-            "[A-Za-z0-9._:-]+",
+            TEXT_LEN_MAX,
+            &format!(
+                "[A-Za-z0-9._:-]{{1,{}}}(={})?",
+                Variable::NAME_LEN_MAX,
+                not_blank()
+            ),
             check_variable_claim,
         )
     }

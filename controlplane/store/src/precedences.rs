@@ -1,7 +1,6 @@
 //! Since when certificates, authorities and issuers are registered. Only nodes get that, so it is added to their changes.
 
 use std::borrow::Cow;
-use std::collections::BTreeSet;
 
 use tessera_domain::precedence;
 use tessera_tenancy::{
@@ -10,6 +9,7 @@ use tessera_tenancy::{
 };
 
 use crate::convert::{id_bytes, unsigned};
+use crate::credentials::CredentialRow;
 use crate::error::StoreError;
 use crate::store::Tx;
 
@@ -103,41 +103,37 @@ impl Tx {
         Ok(())
     }
 
-    /// The authorities and issuers of a tenant that another organization has registered earlier.
-    pub async fn later_objects(
+    /// Whether another organization has registered this authority or issuer earlier.
+    pub async fn is_later_object(
         &mut self,
         tenant: TenantId,
-    ) -> Result<BTreeSet<ObjectId>, StoreError> {
-        let ids = sqlx::query_scalar!(
-            r#"select object_id from tenant_objects
-            where tenant_id = $1 and type in ('token_issuer', 'certificate_authority')
-                and tessera_is_later_object(tenant_id, body, registered_since)"#,
-            tenant.as_bytes()
+        id: ObjectId,
+    ) -> Result<bool, StoreError> {
+        let is_later = sqlx::query_scalar!(
+            r#"select tessera_is_later_object(tenant_id, body, registered_since) as "is!"
+            from tenant_objects where tenant_id = $1 and object_id = $2"#,
+            tenant.as_bytes(),
+            id.as_bytes()
         );
-        let ids = ids.fetch_all(&mut *self.sql).await?;
-        let read = |id: &Vec<u8>| id_bytes(id).map(ObjectId::from_bytes);
-        ids.iter().map(read).collect()
+        Ok(is_later.fetch_one(&mut *self.sql).await?)
     }
 
-    /// Those of these certificates of a tenant that another organization has registered earlier.
-    pub async fn later_certificates(
+    /// The same for any certificate of a credential.
+    pub async fn has_later_certificate(
         &mut self,
         tenant: TenantId,
-        certificates: &[CertificateFingerprint],
-    ) -> Result<Vec<CertificateFingerprint>, StoreError> {
-        if certificates.is_empty() {
-            return Ok(Vec::new());
+        credential: &CredentialRow,
+    ) -> Result<bool, StoreError> {
+        if credential.certificates.is_empty() {
+            return Ok(false);
         }
-        let asked = Vec::from_iter(certificates.iter().map(|one| one.as_bytes().to_vec()));
-        let later = sqlx::query_scalar!(
-            r#"select fingerprint from credential_certificates where tenant_id = $1 and fingerprint = any($2)
-                and tessera_is_later_certificate(tenant_id, fingerprint, registered_since)"#,
+        let is_later = sqlx::query_scalar!(
+            r#"select exists (select from credential_certificates where tenant_id = $1 and credential_id = $2
+                and tessera_is_later_certificate(tenant_id, fingerprint, registered_since)) as "is!""#,
             tenant.as_bytes(),
-            &asked
+            credential.id.as_bytes()
         );
-        let later = later.fetch_all(&mut *self.sql).await?;
-        let is_later = |one: &CertificateFingerprint| later.iter().any(|of| of == one.as_bytes());
-        Ok(certificates.iter().copied().filter(is_later).collect())
+        Ok(is_later.fetch_one(&mut *self.sql).await?)
     }
 }
 

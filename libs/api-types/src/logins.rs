@@ -65,6 +65,10 @@ pub struct CredentialDetails {
     /// When it was last changed.
     #[serde(with = "time::serde::rfc3339")]
     pub updated_at: OffsetDateTime,
+    /// After a write: another organization has registered one of its certificates earlier, and comes first at an address that
+    /// names no tenant. So its devices must connect to their tenant's server name, or send `TENANT.NAME` as their user name.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub needs_server_name: bool,
     /// After a write with `?wait=applied`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub applied: Option<Applied>,
@@ -96,6 +100,7 @@ impl CredentialDetails {
             config_revision,
             created_at,
             updated_at,
+            needs_server_name: false,
             applied: None,
         }
     }

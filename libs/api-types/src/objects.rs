@@ -45,6 +45,10 @@ pub struct ObjectInfo {
     /// When it was last changed.
     #[serde(with = "time::serde::rfc3339")]
     pub updated_at: OffsetDateTime,
+    /// After a write: another organization has registered this authority or issuer earlier, and comes first at an address that
+    /// names no tenant. So its devices must connect to their tenant's server name, or send `TENANT.NAME` as their user name.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub needs_server_name: bool,
     /// After a write with `?wait=applied`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub applied: Option<Applied>,
@@ -66,6 +70,7 @@ impl ObjectInfo {
             config_revision: revisions.1,
             created_at,
             updated_at: created_at,
+            needs_server_name: false,
             applied: None,
         }
     }
@@ -136,9 +141,11 @@ object! {
         "keys_url": "https://login.example.com/.well-known/jwks.json"})))]
     TokenIssuerPut =>
     /// Who issues tokens (JWT) for devices. The token is the MQTT password. It holds until 30 seconds after its `exp`.
+    ///
+    /// A claim is named as it stands in the token. A nested one has a path, such as `firebase.tenant`, or a JSON pointer. A list of
+    /// one value counts as that value.
     TokenIssuer {
-        /// What the claim `iss` must be.
-        #[schema(value_type = named::TokenText)]
+        /// What the claim `iss` must be. If this is empty, its tokens have none, and their devices must name their tenant.
         issuer: String,
         /// What the claim `aud` must be or contain. With `tessera:` and the tenant's slug in that claim, a token names its
         /// tenant, whoever else registers the same issuer. An empty text removes it.
@@ -149,6 +156,13 @@ object! {
         /// the two is given.
         #[serde(default, skip_serializing_if = "Option::is_none")]
         any_audience: Option<bool>,
+        /// The claim that has the audience, such as `client_id`. Default: `aud`. An empty text removes it.
+        #[serde(default, skip_serializing_if = "Option::is_none")]
+        audience_claim: Option<String>,
+        /// The claim that must be the tenant's slug. With it, the issuer of a template may have any `audience`. An empty text
+        /// removes it.
+        #[serde(default, skip_serializing_if = "Option::is_none")]
+        tenant_claim: Option<String>,
         /// The keys that sign tokens: a JSON Web Key Set (RFC 7517). A shared key that comes without `k` keeps the value
         /// that the issuer has under its `kid`.
         #[serde(default, skip_serializing_if = "Option::is_none")]
@@ -183,7 +197,7 @@ object! {
         /// In place of `policy`: its devices may do everything in their tenant.
         #[serde(default, skip_serializing_if = "std::ops::Not::not")]
         everything: bool,
-        /// At most 8 claims that its policy can use as `{claim.NAME}`. Their values are strings or whole numbers. If the
+        /// At most 8 claims that its policy can use as `{claim.NAME}`, each as `NAME` or `NAME=CLAIM`. Their values are strings or whole numbers. If the
         /// policy uses a claim that is added here or removed, connected devices have to connect again.
         #[serde(default, skip_serializing_if = "Option::is_none")]
         #[schema(value_type = Option<Vec<named::VariableClaim>>)]

@@ -23,6 +23,10 @@ pub struct PolicyTest {
     /// Statements that are not saved, in place of `policy_name`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub policy: Option<PolicyRules>,
+    /// The name or id of the certificate authority, token issuer or login webhook that confirms `username`, in place of a policy.
+    /// Then it is also decided whether a credential of that name gives the rights.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub login: Option<String>,
     /// The user name of the device, if no credential is named.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub username: Option<String>,
@@ -50,6 +54,7 @@ impl PolicyTest {
             credential: None,
             policy_name: None,
             policy: None,
+            login: None,
             username: None,
             client_id: None,
             labels: BTreeMap::new(),

@@ -67,7 +67,9 @@ pub enum KeyFault {
     #[error("it is not an RSA, P-256, P-384, Ed25519 or shared key")]
     Kind,
     /// The issuer allows no algorithm that works with the key.
-    #[error("it matches none of the issuer's algorithms")]
+    #[error(
+        "it matches none of the issuer's `algorithms` (`--algorithm`), which are RS256 and ES256 by default"
+    )]
     Algorithm,
     /// It has another use than signatures.
     #[error("its `use` is not `sig`")]
@@ -294,7 +296,7 @@ impl TokenVerifier {
 
     fn variable_claims(&self, claims: &Claims) -> NamedValues {
         let with_value = |(name, claim): (&str, &str)| {
-            let value = claims.single(claim);
+            let value = claims.text_or_integer(claim);
             let value = value.filter(|text| Variable::is_value(text));
             (name.to_owned(), value.unwrap_or_default())
         };

@@ -11,7 +11,7 @@
 //!
 //! `{username}` and `{client_id}` stand for a whole level. A user name or identifier that holds `+ # /` or NUL is no
 //! level. No `allow` matches with it, and a `deny` takes in everything from that level on. Nor does an `allow` match
-//! whose first level would be a user name that begins with `$`.
+//! whose first level would be one that begins with `$`.
 //!
 //! `{label.NAME}` and `{claim.NAME}` are levels too, and [`Policy::bound`] fills them in. Without a valid value they are
 //! treated like such a name.

@@ -195,7 +195,10 @@ fn add_bounds(schemas: &mut Map<String, Value>) {
 /// These follow a rule for texts, but may also be empty, which removes them.
 fn add_bounds_of_removable_texts(schemas: &mut Map<String, Value>) {
     for (schema, member, rule) in [
+        ("TokenIssuerPut", "issuer", "TokenText"),
         ("TokenIssuerPut", "audience", "TokenText"),
+        ("TokenIssuerPut", "audience_claim", "TokenText"),
+        ("TokenIssuerPut", "tenant_claim", "TokenText"),
         ("TokenIssuerPut", "client_id_claim", "TokenText"),
         ("TokenIssuerPut", "policy_claim", "TokenText"),
         ("IdentityProviderPut", "organization", "OrganizationName"),

@@ -80,7 +80,9 @@ async fn create_credential(
                     let location = format!("/v1/tenants/{}/credentials/{}", tenant.id, row.id);
                     let (revision, config) = (row.revision, row.config_revision);
                     let audit = audit_of(&row).after(&shape::credential(row.clone(), &tenant.slug));
-                    let created = with_secret(row, &tenant, secret.as_ref());
+                    let is_later = tx.has_later_certificate(tenant.id, &row).await?;
+                    let mut created = with_secret(row, &tenant, secret.as_ref());
+                    created.credential.needs_server_name = is_later;
                     Ok(Outcome::created(location, revision, &created, config).audited(audit))
                 })
             },
@@ -186,8 +188,11 @@ async fn patch_credential(
                         tx.update_credential(tenant.id, &old, &update).await?
                     };
                     let (revision, config) = (row.revision, row.config_revision);
-                    let changed = shape::credential(row, &tenant.slug);
-                    Ok(Outcome::ok(revision, &changed, config).audited(audit.after(&changed)))
+                    let is_later = tx.has_later_certificate(tenant.id, &row).await?;
+                    let mut changed = shape::credential(row, &tenant.slug);
+                    let audit = audit.after(&changed);
+                    changed.needs_server_name = is_later;
+                    Ok(Outcome::ok(revision, &changed, config).audited(audit))
                 })
             },
         )

@@ -132,6 +132,8 @@ pub(crate) struct ShowContext<'a> {
     pub(crate) has_new_secret: bool,
     /// The caller may read it, but not change it.
     is_for_viewer: bool,
+    /// Another organization has registered the same earlier.
+    is_later: bool,
 }
 
 impl<'a> ShowContext<'a> {
@@ -155,6 +157,7 @@ impl<'a> ShowContext<'a> {
             is_for_tenant_key: false,
             has_new_secret: false,
             is_for_viewer,
+            is_later: false,
         }
     }
 
@@ -400,6 +403,7 @@ async fn store<T: ObjectResource>(
     let name = row.object.name().clone();
     let audit = audit_of::<T>(name.as_str(), former.as_ref(), Some(&row), &how);
     how.has_new_secret = is_new;
+    how.is_later = T::IS_LOGIN && tx.is_later_object(tenant.id, row.id).await?;
     let shown = show::<T>(row, &how);
     let outcome = if is_new {
         let location = format!("/v1/tenants/{}/{}/{name}", tenant.id, path_of(T::TYPE));
@@ -443,6 +447,7 @@ fn show<T: ObjectResource>(row: ObjectRow, how: &ShowContext<'_>) -> Option<T> {
     let name = row.object.name().clone();
     let mut info = ObjectInfo::new(row.id, name, revisions, row.created_at);
     info.updated_at = row.updated_at;
+    info.needs_server_name = how.is_later;
     info.managed_by = how
         .template
         .filter(|_| row.is_copy)

@@ -5,7 +5,7 @@ use tessera_api_types::{PolicyDecision, PolicyRule, PolicyTest, PolicyVariable};
 use tessera_domain::explain::{AccessRequest, explain, variables_of};
 use tessera_domain::labels::Labels;
 use tessera_domain::{Scope, Violation};
-use tessera_store::Tx;
+use tessera_store::{CredentialRef, Tx};
 use tessera_tenancy::{Action, DeviceUsername, Policy, TenantId, VariableValues};
 use utoipa_axum::router::OpenApiRouter;
 
@@ -94,6 +94,34 @@ fn topic_of(action: Action, topic: Option<String>) -> Result<String, Violation> 
     }
 }
 
+/// The labels and the policy of a device whose name this login confirms.
+async fn rights_by_login(
+    tx: &mut Tx,
+    tenant: TenantId,
+    login: &str,
+    username: &DeviceUsername,
+) -> Result<(Labels, Policy), ApiError> {
+    let objects = tx.all_objects(tenant).await?;
+    let named = objects
+        .iter()
+        .filter(|row| row.object.name().as_str() == login || row.id.to_string() == login);
+    let logins = named.filter_map(|row| Some((&row.object, row.object.policy_of_devices()?)));
+    let [(login, policy)] = Vec::from_iter(logins)[..] else {
+        let detail = "must be the name or id of exactly one certificate authority, token issuer or login webhook";
+        return Err(Violation::new("/login", "invalid_value", detail).into());
+    };
+    let name = CredentialRef::Username(username.clone());
+    if let Some(row) = tx.credential(tenant, &name).await?
+        && let own = row.resolved_policy()
+        && (row.record().decides_for(login) || !own.allows_connect())
+    {
+        return Ok((row.labels, own));
+    }
+    let policies = SharedPolicies::read(tx, tenant).await?;
+    let statements = |id| policies.get(id).map(|shared| shared.statements.clone());
+    Ok((Labels::new(), policy.resolved(statements)))
+}
+
 /// Who asks, the labels of its credential, and the policy that decides.
 async fn asked(
     tx: &mut Tx,
@@ -120,6 +148,14 @@ async fn asked(
         }
     };
     let choice = PolicyChoice::read(test.policy.clone(), test.policy_name.clone(), false)?;
+    if let Some(login) = &test.login {
+        if choice.is_some() {
+            let detail = "cannot be combined with `policy` or `policy_name`";
+            return Err(Violation::new("/login", "one_of_two", detail).into());
+        }
+        let (labels, policy) = rights_by_login(tx, tenant, login, &username).await?;
+        return Ok((username, labels, policy));
+    }
     let Some(choice) = choice else {
         let detail = "is required, or `policy_name` or `policy` in its place";
         let own = own.ok_or_else(|| Violation::new("/credential", "missing", detail))?;

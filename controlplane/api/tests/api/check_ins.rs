@@ -53,6 +53,13 @@ pub(crate) async fn be_checked_in(rig: &Rig) {
     be_live(rig, 1, Some(ClusterLevel::LATEST)).await;
 }
 
+/// The cluster of node 1 has this level.
+pub(crate) async fn be_at_level(rig: &Rig, level: ClusterLevel) {
+    let mut check_in = check_in(1, &[1]);
+    check_in.profile.level = Some(level);
+    assert_eq!(send(rig, &check_in).await.refusal, None);
+}
+
 /// Makes a node's last check-in, and its first one without a gap, so many minutes old. A negative age keeps a node live
 /// however slow the test is.
 async fn set_ages(rig: &Rig, node: u64, last: i32, first: i32) {

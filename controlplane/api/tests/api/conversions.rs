@@ -68,12 +68,14 @@ async fn configure(rig: &Rig) {
     for body in [
         json!({"username": "secret", "policy_name": "narrow"}),
         json!({"username": "deleted", "policy_name": "narrow"}),
-        json!({"username": "certificate", "certificates": ["ab".repeat(32)]}),
+        json!({"username": "certificate", "certificates": ["ab".repeat(32)], "everything": true}),
     ] {
         rig.post(&path, &body).expect(201).await;
     }
     rig.delete(&format!("{path}/deleted")).expect(204).await;
-    let many = (0..250).map(|at| json!({"username": format!("u{at}"), "password_hash": BCRYPT}));
+    let many = (0..250).map(
+        |at| json!({"username": format!("u{at}"), "password_hash": BCRYPT, "everything": true}),
+    );
     let many = json!({"credentials": Value::from_iter(many)});
     rig.post(&format!("{path}/import"), &many).expect(200).await;
 }

@@ -64,6 +64,7 @@ mod pgbouncer;
 mod plans;
 mod policies;
 mod postgres;
+mod precedences;
 mod preconditions;
 mod pruning;
 mod push;

@@ -94,7 +94,7 @@ fn with_each_policy(login: &Value) -> Vec<Value> {
 
 fn issuers(audience: &str) -> Vec<Value> {
     let common = json!({"issuer": "shop", "any_audience": false, "username_claim": "device", "client_id_claim": "client",
-        "policy_claim": "rights", "variable_claims": ["site"]});
+        "policy_claim": "rights", "variable_claims": ["site"], "audience_claim": "app", "tenant_claim": "customer"});
     let inline = json!({"keys": shared_keys(), "algorithms": ["HS256"], "audience": audience});
     let fetched = json!({"keys_url": "https://login.example.com/keys", "algorithms": ["ES384"]});
     let both = [fetched, inline].map(|keys| with_each_policy(&merged(&common, &keys)));
@@ -113,7 +113,7 @@ async fn probes(rig: &Rig) -> BTreeMap<&'static str, Vec<Value>> {
         "certificates": ["ab".repeat(32)], "labels": {"site": "north"}}));
     credentials.push(json!({"password": "a chosen password"}));
     let template = |issuer: Value| json!({"adopt": true, "policies": {NAME: rules()}, "token_issuers": {NAME: issuer}});
-    let templates = issuers("tessera:{tenant}").into_iter().map(template);
+    let templates = issuers("mqtt").into_iter().map(template);
     let ban = json!({"client_ids": ["a"], "usernames": ["b"], "addresses": ["192.0.2.0/24"],
         "expires_at": "9000-01-01T00:00:00Z"});
     let provider = json!({"issuer": "https://sso.example.com", "client_id": "a", "client_secret": "b",

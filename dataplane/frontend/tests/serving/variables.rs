@@ -248,7 +248,8 @@ async fn a_claim_is_one_level_or_allows_nothing() {
         (r##""#""##, "berlin/up", false),
         (r#""berlin/up""#, "berlin/up", false),
         (r#""{username}""#, "app/up", false),
-        (r#"["berlin"]"#, "berlin/up", false),
+        (r#"["berlin"]"#, "berlin/up", true),
+        (r#"["berlin", "paris"]"#, "berlin/up", false),
         ("null", "null/up", false),
         (r#""""#, "/up", false),
     ] {

@@ -111,10 +111,10 @@ impl Registry {
         }
     }
 
-    /// More tenants than a login tries, each of its own organization. Their ids are smaller than all others.
+    /// More tenants than a login tries, each of its own organization.
     fn flood(&mut self, what: Registration) {
-        for digit in (b'0'..=b'9').chain(b'q'..=b'z') {
-            self.register((&format!("{}-flood", char::from(digit)), digit), what);
+        for letter in b'c'..=b'u' {
+            self.register((&format!("{}-flood", char::from(letter)), letter), what);
         }
     }
 
@@ -165,7 +165,7 @@ proptest! {
     #[test]
     fn nothing_that_another_organization_registers_changes_a_login_that_worked(
         steps in prop::collection::vec(
-            (prop::sample::select(vec![Some(ACME), Some(ACME), Some(BETA), Some("gamma"), None]), registration()),
+            (prop::sample::select(vec![Some(ACME), Some(ACME), Some(BETA), Some("zulu"), None]), registration()),
             2..7,
         ),
     ) {
@@ -182,7 +182,7 @@ proptest! {
                     let now = registry.entered(device).await;
                     let is_own = |(letter, _): &(char, String)| match slug {
                         Some(slug) => slug.starts_with(*letter) || device.username.starts_with(slug),
-                        None => !"abg".contains(*letter),
+                        None => !"abz".contains(*letter),
                     };
                     if before.as_ref().is_some_and(|before| !is_own(before)) {
                         assert_eq!(now, *before, "{slug:?} {what:?} {:?}", device.username);

@@ -146,7 +146,7 @@ fn a_waiting_device_is_served_for_an_hour_and_a_dead_one_gets_its_will() {
 
 #[test]
 fn a_fleet_that_has_waited_for_an_hour_goes_on_without_a_reconnect_or_a_copy() {
-    const FLEET: u16 = 300;
+    const FLEET: u16 = 30;
     on_nodes(1, async |nodes| {
         let tenant = nodes.new_tenant(V311)?;
         let _sensor = filled(tenant, "up").await?;

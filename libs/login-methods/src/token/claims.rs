@@ -81,14 +81,23 @@ impl Claims {
         keys.try_fold(first, |value, key| value.get(key))
     }
 
-    /// The text or whole number in such a claim, also as the only entry of a list.
-    pub(super) fn single(&self, name: &str) -> Option<String> {
+    /// The value of such a claim, or the only entry of its list.
+    fn only(&self, name: &str) -> Option<&Value> {
         let value = self.named(name)?;
-        let only = match value.as_array().map(Vec::as_slice) {
-            Some([only]) => only,
-            Some(_) | None => value,
-        };
-        match only {
+        match value.as_array().map(Vec::as_slice) {
+            Some([only]) => Some(only),
+            Some(_) | None => Some(value),
+        }
+    }
+
+    /// The text in such a claim.
+    pub(super) fn single(&self, name: &str) -> Option<String> {
+        self.only(name)?.as_str().map(str::to_owned)
+    }
+
+    /// The same, or the digits of a whole number.
+    pub(super) fn text_or_integer(&self, name: &str) -> Option<String> {
+        match self.only(name)? {
             Value::String(text) => Some(text.clone()),
             Value::Number(number) if !number.is_f64() => Some(number.to_string()),
             Value::Number(_)

@@ -392,7 +392,7 @@ fn the_user_name_must_be_a_valid_text() {
     let signer = Signer::es256();
     let verifier = verifier(&issuer(), &[signer.jwk()]);
     for wrong in [
-        json!(["sensor-7"]),
+        json!(["sensor-7", "admin"]),
         json!(7),
         json!(null),
         json!(""),

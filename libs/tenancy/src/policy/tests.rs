@@ -302,6 +302,24 @@ fn connecting_is_allowed_unless_it_is_denied() {
 }
 
 #[test]
+fn no_client_identifier_opens_the_topics_of_the_server() {
+    let (own, username) = (
+        policy(vec![statement(Effect::Allow, &["{client_id}/#"])]),
+        "x".parse().unwrap(),
+    );
+    for (client_id, expected) in [("pump", true), ("$SYS", false)] {
+        let topic = format!("{client_id}/events");
+        let is_allowed = own.allows(
+            Action::Publish,
+            &username,
+            client_id.as_bytes(),
+            topic.as_bytes(),
+        );
+        assert_eq!(is_allowed, expected, "{client_id}");
+    }
+}
+
+#[test]
 fn a_policy_binds_the_client_identifier() {
     let connect = |effect, topics: &[&str]| Statement {
         actions: vec![Action::Connect],
@@ -367,7 +385,7 @@ fn the_wire_form_is_golden() {
     for unknown in [
         r#""deny_all""#,
         r#"{"statements":null}"#,
-        r#"{"statements":[{"effect":"allow","actions":["connect"],"topics":["x"]}]}"#,
+        r#"{"statements":[{"effect":"allow","actions":["connect","will"],"topics":["x"]}]}"#,
         r#"{"statements":[{"effect":"allow","actions":["publish"],"topics":["x"],"max_qos":1}]}"#,
         r#"{"statements":[{"effect":"allow","actions":["publish"],"topics":["x#"]}]}"#,
     ] {

@@ -232,10 +232,13 @@ fn resolved<'a>(
     let value = move |given: Option<&'a [u8]>| {
         given.map_or(Level::Exact(NO_LEVEL), |value| named(value, effect))
     };
-    // Names can come from an identity provider whose users choose them: `$SYS` must not open the server's topics.
-    let is_reserved = username.is_some_and(|name| name.starts_with(b"$"));
+    // Devices choose their identifiers, and users of an identity provider their names: `$SYS` must not open the server's topics.
+    let is_reserved = move |name: Option<&[u8]>| {
+        effect == Effect::Allow && name.is_some_and(|name| name.starts_with(b"$"))
+    };
     split(filter).enumerate().map(move |(at, text)| match text {
-        USERNAME if at == 0 && is_reserved && effect == Effect::Allow => value(None),
+        USERNAME if at == 0 && is_reserved(username) => value(None),
+        CLIENT_ID if at == 0 && is_reserved(client_id) => value(None),
         USERNAME => value(username),
         CLIENT_ID => value(client_id),
         // A label or claim that has no value.

@@ -14,6 +14,7 @@ use super::policy_args::{PolicyArgs, policy_text};
 use super::tenant::key_value;
 use super::{WaitArgs, note_applied};
 use crate::access::ApiArgs;
+use crate::commands::objects::note_if_later;
 use crate::import::CredentialFileArgs;
 use crate::output::{Format, Table, note, print};
 
@@ -386,11 +387,13 @@ async fn change(
         .with_context(|| format!("changing credential {credential}"))?
         .value;
     print(format, &changed, || table(std::slice::from_ref(&changed)))?;
+    note_if_later(changed.needs_server_name);
     note_applied("changed", changed.applied);
     Ok(())
 }
 
 fn show_secret(format: Format, what: &str, made: &CreatedCredential) -> anyhow::Result<()> {
+    note_if_later(made.credential.needs_server_name);
     print(format, made, || {
         let mut table = Table::new(&["mqtt user name", "mqtt password", "id"]);
         let (name, id) = (

@@ -34,7 +34,7 @@ enum IssuerAction {
 struct SetIssuerArgs {
     #[command(flatten)]
     set: SetArgs,
-    /// Expected `iss` claim.
+    /// Expected `iss` claim. Empty: the tokens have none.
     #[arg(long)]
     issuer: String,
     /// Expected `aud` claim.
@@ -43,6 +43,12 @@ struct SetIssuerArgs {
     /// Accept tokens for any audience. Otherwise `aud` must be absent or `tessera:TENANT`.
     #[arg(long, value_name = "BOOL", conflicts_with = "audience", num_args = 0..=1, require_equals = true, default_missing_value = "true")]
     any_audience: Option<bool>,
+    /// Claim that holds the audience. Default: aud.
+    #[arg(long, value_name = "CLAIM")]
+    audience_claim: Option<String>,
+    /// Claim that must be the tenant's slug.
+    #[arg(long, value_name = "CLAIM")]
+    tenant_claim: Option<String>,
     /// JSON Web Key Set (JWKS) file with the signing keys. A new issuer needs this or --keys-url.
     #[arg(long, value_name = "FILE")]
     keys_file: Option<PathBuf>,
@@ -61,7 +67,7 @@ struct SetIssuerArgs {
     /// Claim that holds policy statements. The device gets only what both policies allow.
     #[arg(long, value_name = "CLAIM")]
     policy_claim: Option<String>,
-    /// Claim that the policy can use as `{claim.NAME}`. Repeatable.
+    /// Claim that the policy can use as `{claim.NAME}`: NAME, or NAME=CLAIM. Repeatable.
     #[arg(long = "variable-claim", value_name = "NAME")]
     variable_claims: Vec<String>,
     #[command(flatten)]
@@ -123,6 +129,8 @@ impl SetIssuerArgs {
         put.issuer.clone_from(&self.issuer);
         put.audience.clone_from(&self.audience);
         put.any_audience = self.any_audience;
+        put.audience_claim.clone_from(&self.audience_claim);
+        put.tenant_claim.clone_from(&self.tenant_claim);
         if let Some(file) = &self.keys_file {
             let keys = serde_json::from_str(&read_text(file)?);
             put.keys = Some(keys.with_context(|| format!("{} is not JSON", file.display()))?);

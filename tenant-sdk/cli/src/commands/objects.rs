@@ -121,6 +121,15 @@ impl SetArgs {
     }
 }
 
+/// Tells the writer of a certificate, authority or issuer if another organization was earlier.
+pub(crate) fn note_if_later(needs_server_name: bool) {
+    if needs_server_name {
+        note(
+            "Another organization has registered this earlier. Its devices must connect to the tenant's server name, or send TENANT.NAME as their username.",
+        );
+    }
+}
+
 /// Prints an object that was just written, with its secret if that is new.
 pub(crate) fn show_written<T: Printed>(
     format: Format,
@@ -135,6 +144,7 @@ pub(crate) fn show_written<T: Printed>(
             table
         }
     })?;
+    note_if_later(written.info().needs_server_name);
     if written.new_secret().is_some() {
         note("Store the secret now: it cannot be shown again.");
     }

@@ -74,8 +74,19 @@ struct TestArgs {
     /// Tenant ID or slug.
     tenant: String,
     /// Credential ID or username.
-    #[arg(long, required_unless_present = "policy")]
+    #[arg(long, required_unless_present_any = ["policy", "login"])]
     credential: Option<String>,
+    /// Test a device of this certificate authority, token issuer or login webhook.
+    #[arg(
+        long,
+        value_name = "NAME",
+        requires = "username",
+        conflicts_with = "policy"
+    )]
+    login: Option<String>,
+    /// Username of a device that has no credential.
+    #[arg(long, value_name = "NAME", conflicts_with = "credential")]
+    username: Option<String>,
     /// Test this shared policy instead of the credential's.
     #[arg(long, value_name = "NAME")]
     policy: Option<String>,
@@ -241,6 +252,7 @@ impl TestArgs {
         let (action, topic) = self.action.action_and_topic();
         let mut test = PolicyTest::new(action, topic);
         test.credential = self.credential;
+        (test.login, test.username) = (self.login, self.username);
         test.policy_name = self.policy;
         test.client_id = self.client_id;
         test.labels.extend(self.labels);

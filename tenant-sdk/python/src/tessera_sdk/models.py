@@ -223,6 +223,11 @@ class Ban(TypedDict):
     """
     name: str
     """Its name, unique among the tenant's objects of its type."""
+    needs_server_name: NotRequired[bool]
+    """After a write: another organization has registered this authority or issuer earlier, and comes first at an
+    address that names no tenant. So its devices must connect to their tenant's server name, or send
+    `TENANT.NAME` as their user name.
+    """
     revision: int
     """The number in its `ETag`."""
     updated_at: str
@@ -546,6 +551,11 @@ class CertificateAuthority(TypedDict):
     """
     name: str
     """Its name, unique among the tenant's objects of its type."""
+    needs_server_name: NotRequired[bool]
+    """After a write: another organization has registered this authority or issuer earlier, and comes first at an
+    address that names no tenant. So its devices must connect to their tenant's server name, or send
+    `TENANT.NAME` as their user name.
+    """
     revision: int
     """The number in its `ETag`."""
     updated_at: str
@@ -929,6 +939,11 @@ class Credential(TypedDict):
     """
     mqtt_username: str
     """What the device sends as MQTT user name: `<tenant slug>.<username>`."""
+    needs_server_name: NotRequired[bool]
+    """After a write: another organization has registered one of its certificates earlier, and comes first at an
+    address that names no tenant. So its devices must connect to their tenant's server name, or send
+    `TENANT.NAME` as their user name.
+    """
     passwords: NotRequired[list[LivePassword]]
     """Its password that was chosen or imported. One that was changed in version 0.5.0 or before may have two,
     the newest first.
@@ -1071,6 +1086,11 @@ class CredentialWithSecret(TypedDict):
     """
     mqtt_username: str
     """What the device sends as MQTT user name: `<tenant slug>.<username>`."""
+    needs_server_name: NotRequired[bool]
+    """After a write: another organization has registered one of its certificates earlier, and comes first at an
+    address that names no tenant. So its devices must connect to their tenant's server name, or send
+    `TENANT.NAME` as their user name.
+    """
     passwords: NotRequired[list[LivePassword]]
     """Its password that was chosen or imported. One that was changed in version 0.5.0 or before may have two,
     the newest first.
@@ -1164,6 +1184,11 @@ class CustomDomain(TypedDict):
     """
     name: str
     """Its name, unique among the tenant's objects of its type."""
+    needs_server_name: NotRequired[bool]
+    """After a write: another organization has registered this authority or issuer earlier, and comes first at an
+    address that names no tenant. So its devices must connect to their tenant's server name, or send
+    `TENANT.NAME` as their user name.
+    """
     revision: int
     """The number in its `ETag`."""
     updated_at: str
@@ -1500,6 +1525,11 @@ class EventWebhook(TypedDict):
     """
     name: str
     """Its name, unique among the tenant's objects of its type."""
+    needs_server_name: NotRequired[bool]
+    """After a write: another organization has registered this authority or issuer earlier, and comes first at an
+    address that names no tenant. So its devices must connect to their tenant's server name, or send
+    `TENANT.NAME` as their user name.
+    """
     revision: int
     """The number in its `ETag`."""
     updated_at: str
@@ -1910,6 +1940,11 @@ class Integration(TypedDict):
     """
     name: str
     """Its name, unique among the tenant's objects of its type."""
+    needs_server_name: NotRequired[bool]
+    """After a write: another organization has registered this authority or issuer earlier, and comes first at an
+    address that names no tenant. So its devices must connect to their tenant's server name, or send
+    `TENANT.NAME` as their user name.
+    """
     revision: int
     """The number in its `ETag`."""
     updated_at: str
@@ -2408,6 +2443,11 @@ class LoginWebhook(TypedDict):
     """
     name: str
     """Its name, unique among the tenant's objects of its type."""
+    needs_server_name: NotRequired[bool]
+    """After a write: another organization has registered this authority or issuer earlier, and comes first at an
+    address that names no tenant. So its devices must connect to their tenant's server name, or send
+    `TENANT.NAME` as their user name.
+    """
     revision: int
     """The number in its `ETag`."""
     updated_at: str
@@ -2761,6 +2801,11 @@ class ObjectInfo(TypedDict):
     """
     name: str
     """Its name, unique among the tenant's objects of its type."""
+    needs_server_name: NotRequired[bool]
+    """After a write: another organization has registered this authority or issuer earlier, and comes first at an
+    address that names no tenant. So its devices must connect to their tenant's server name, or send
+    `TENANT.NAME` as their user name.
+    """
     revision: int
     """The number in its `ETag`."""
     updated_at: str
@@ -3341,6 +3386,10 @@ class PolicyTest(TypedDict):
     """The id or user name of a credential."""
     labels: NotRequired[Labels]
     """What `{label.NAME}` stands for. These take precedence over the labels of the credential."""
+    login: NotRequired[str | None]
+    """The name or id of the certificate authority, token issuer or login webhook that confirms `username`, in
+    place of a policy. Then it is also decided whether a credential of that name gives the rights.
+    """
     policy: NotRequired[Policy | None]
     """Statements that are not saved, in place of `policy_name`."""
     policy_name: NotRequired[str | None]
@@ -3918,6 +3967,11 @@ class SharedPolicy(TypedDict):
     """
     name: str
     """Its name, unique among the tenant's objects of its type."""
+    needs_server_name: NotRequired[bool]
+    """After a write: another organization has registered this authority or issuer earlier, and comes first at an
+    address that names no tenant. So its devices must connect to their tenant's server name, or send
+    `TENANT.NAME` as their user name.
+    """
     revision: int
     """The number in its `ETag`."""
     updated_at: str
@@ -4137,12 +4191,15 @@ TokenAlgorithm = Literal["HS256", "HS384", "HS512", "RS256", "RS384", "RS512", "
 
 
 VariableClaim = str
-"""The name of a claim that a policy can use as `{claim.NAME}`."""
+"""A claim that a policy can use as `{claim.NAME}`: `NAME`, or `NAME=CLAIM`."""
 
 
 class TokenIssuer(TypedDict):
     """Who issues tokens (JWT) for devices. The token is the MQTT password. It holds until 30 seconds after its
     `exp`.
+
+    A claim is named as it stands in the token. A nested one has a path, such as `firebase.tenant`, or a JSON
+    pointer. A list of one value counts as that value.
     """
 
     applied: NotRequired[Applied | None]
@@ -4159,6 +4216,11 @@ class TokenIssuer(TypedDict):
     """
     name: str
     """Its name, unique among the tenant's objects of its type."""
+    needs_server_name: NotRequired[bool]
+    """After a write: another organization has registered this authority or issuer earlier, and comes first at an
+    address that names no tenant. So its devices must connect to their tenant's server name, or send
+    `TENANT.NAME` as their user name.
+    """
     revision: int
     """The number in its `ETag`."""
     updated_at: str
@@ -4174,10 +4236,14 @@ class TokenIssuer(TypedDict):
     """What the claim `aud` must be or contain. With `tessera:` and the tenant's slug in that claim, a token
     names its tenant, whoever else registers the same issuer. An empty text removes it.
     """
+    audience_claim: NotRequired[str | None]
+    """The claim that has the audience, such as `client_id`. Default: `aud`. An empty text removes it."""
     client_id_claim: NotRequired[str | None]
     """The claim that the client identifier must be equal to. An empty text removes it."""
-    issuer: TokenText
-    """What the claim `iss` must be."""
+    issuer: str
+    """What the claim `iss` must be. If this is empty, its tokens have none, and their devices must name their
+    tenant.
+    """
     keys: NotRequired[JsonWebKeySet | None]
     """The keys that sign tokens: a JSON Web Key Set (RFC 7517). A shared key that comes without `k` keeps the
     value that the issuer has under its `kid`.
@@ -4194,6 +4260,10 @@ class TokenIssuer(TypedDict):
     """
     policy_name: NotRequired[str | None]
     """The name of a shared policy, in place of `policy`."""
+    tenant_claim: NotRequired[str | None]
+    """The claim that must be the tenant's slug. With it, the issuer of a template may have any `audience`. An
+    empty text removes it.
+    """
     username_claim: NotRequired[TokenText]
     """The claim that is the device's user name. Default: `sub`."""
     variable_claims: NotRequired[list[VariableClaim]]
@@ -4219,6 +4289,11 @@ class Template(TypedDict):
     """
     name: str
     """Its name, unique among the tenant's objects of its type."""
+    needs_server_name: NotRequired[bool]
+    """After a write: another organization has registered this authority or issuer earlier, and comes first at an
+    address that names no tenant. So its devices must connect to their tenant's server name, or send
+    `TENANT.NAME` as their user name.
+    """
     revision: int
     """The number in its `ETag`."""
     updated_at: str
@@ -4273,12 +4348,16 @@ class TokenIssuerPut(TypedDict):
     """What the claim `aud` must be or contain. With `tessera:` and the tenant's slug in that claim, a token
     names its tenant, whoever else registers the same issuer. An empty text removes it.
     """
+    audience_claim: NotRequired[str | None]
+    """The claim that has the audience, such as `client_id`. Default: `aud`. An empty text removes it."""
     client_id_claim: NotRequired[str | None]
     """The claim that the client identifier must be equal to. An empty text removes it."""
     everything: NotRequired[bool]
     """In place of `policy`: its devices may do everything in their tenant."""
-    issuer: TokenText
-    """What the claim `iss` must be."""
+    issuer: str
+    """What the claim `iss` must be. If this is empty, its tokens have none, and their devices must name their
+    tenant.
+    """
     keys: NotRequired[JsonWebKeySet | None]
     """The keys that sign tokens: a JSON Web Key Set (RFC 7517). A shared key that comes without `k` keeps the
     value that the issuer has under its `kid`.
@@ -4295,11 +4374,16 @@ class TokenIssuerPut(TypedDict):
     """
     policy_name: NotRequired[str | None]
     """The name of a shared policy, in place of `policy`."""
+    tenant_claim: NotRequired[str | None]
+    """The claim that must be the tenant's slug. With it, the issuer of a template may have any `audience`. An
+    empty text removes it.
+    """
     username_claim: NotRequired[TokenText]
     """The claim that is the device's user name. Default: `sub`."""
     variable_claims: NotRequired[list[VariableClaim] | None]
-    """At most 8 claims that its policy can use as `{claim.NAME}`. Their values are strings or whole numbers. If
-    the policy uses a claim that is added here or removed, connected devices have to connect again.
+    """At most 8 claims that its policy can use as `{claim.NAME}`, each as `NAME` or `NAME=CLAIM`. Their values
+    are strings or whole numbers. If the policy uses a claim that is added here or removed, connected devices
+    have to connect again.
     """
 
 

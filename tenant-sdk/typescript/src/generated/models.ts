@@ -184,6 +184,12 @@ export interface Ban {
   managed_by?: string | undefined;
   /** Its name, unique among the tenant's objects of its type. */
   name: string;
+  /**
+   * After a write: another organization has registered this authority or issuer earlier, and comes first at an
+   * address that names no tenant. So its devices must connect to their tenant's server name, or send `TENANT.NAME`
+   * as their user name.
+   */
+  needs_server_name?: boolean | undefined;
   /** The number in its `ETag`. */
   revision: number;
   /** When it was last changed. */
@@ -406,6 +412,12 @@ export interface CertificateAuthority {
   managed_by?: string | undefined;
   /** Its name, unique among the tenant's objects of its type. */
   name: string;
+  /**
+   * After a write: another organization has registered this authority or issuer earlier, and comes first at an
+   * address that names no tenant. So its devices must connect to their tenant's server name, or send `TENANT.NAME`
+   * as their user name.
+   */
+  needs_server_name?: boolean | undefined;
   /** The number in its `ETag`. */
   revision: number;
   /** When it was last changed. */
@@ -730,6 +742,12 @@ export interface Credential {
   /** What the device sends as MQTT user name: `<tenant slug>.<username>`. */
   mqtt_username: string;
   /**
+   * After a write: another organization has registered one of its certificates earlier, and comes first at an
+   * address that names no tenant. So its devices must connect to their tenant's server name, or send `TENANT.NAME`
+   * as their user name.
+   */
+  needs_server_name?: boolean | undefined;
+  /**
    * Its password that was chosen or imported. One that was changed in version 0.5.0 or before may have two, the
    * newest first.
    */
@@ -830,6 +848,12 @@ export interface CredentialWithSecret {
   /** What the device sends as MQTT user name: `<tenant slug>.<username>`. */
   mqtt_username: string;
   /**
+   * After a write: another organization has registered one of its certificates earlier, and comes first at an
+   * address that names no tenant. So its devices must connect to their tenant's server name, or send `TENANT.NAME`
+   * as their user name.
+   */
+  needs_server_name?: boolean | undefined;
+  /**
    * Its password that was chosen or imported. One that was changed in version 0.5.0 or before may have two, the
    * newest first.
    */
@@ -913,6 +937,12 @@ export interface CustomDomain {
   managed_by?: string | undefined;
   /** Its name, unique among the tenant's objects of its type. */
   name: string;
+  /**
+   * After a write: another organization has registered this authority or issuer earlier, and comes first at an
+   * address that names no tenant. So its devices must connect to their tenant's server name, or send `TENANT.NAME`
+   * as their user name.
+   */
+  needs_server_name?: boolean | undefined;
   /** The number in its `ETag`. */
   revision: number;
   /** When it was last changed. */
@@ -1237,6 +1267,12 @@ export interface EventWebhook {
   managed_by?: string | undefined;
   /** Its name, unique among the tenant's objects of its type. */
   name: string;
+  /**
+   * After a write: another organization has registered this authority or issuer earlier, and comes first at an
+   * address that names no tenant. So its devices must connect to their tenant's server name, or send `TENANT.NAME`
+   * as their user name.
+   */
+  needs_server_name?: boolean | undefined;
   /** The number in its `ETag`. */
   revision: number;
   /** When it was last changed. */
@@ -1485,6 +1521,12 @@ export interface Integration {
   managed_by?: string | undefined;
   /** Its name, unique among the tenant's objects of its type. */
   name: string;
+  /**
+   * After a write: another organization has registered this authority or issuer earlier, and comes first at an
+   * address that names no tenant. So its devices must connect to their tenant's server name, or send `TENANT.NAME`
+   * as their user name.
+   */
+  needs_server_name?: boolean | undefined;
   /** The number in its `ETag`. */
   revision: number;
   /** When it was last changed. */
@@ -2036,6 +2078,12 @@ export interface LoginWebhook {
   managed_by?: string | undefined;
   /** Its name, unique among the tenant's objects of its type. */
   name: string;
+  /**
+   * After a write: another organization has registered this authority or issuer earlier, and comes first at an
+   * address that names no tenant. So its devices must connect to their tenant's server name, or send `TENANT.NAME`
+   * as their user name.
+   */
+  needs_server_name?: boolean | undefined;
   /** The number in its `ETag`. */
   revision: number;
   /** When it was last changed. */
@@ -2422,6 +2470,12 @@ export interface ObjectInfo {
   managed_by?: string | undefined;
   /** Its name, unique among the tenant's objects of its type. */
   name: string;
+  /**
+   * After a write: another organization has registered this authority or issuer earlier, and comes first at an
+   * address that names no tenant. So its devices must connect to their tenant's server name, or send `TENANT.NAME`
+   * as their user name.
+   */
+  needs_server_name?: boolean | undefined;
   /** The number in its `ETag`. */
   revision: number;
   /** When it was last changed. */
@@ -2972,6 +3026,11 @@ export interface PolicyTest {
   credential?: string | null | undefined;
   /** What `{label.NAME}` stands for. These take precedence over the labels of the credential. */
   labels?: Labels | undefined;
+  /**
+   * The name or id of the certificate authority, token issuer or login webhook that confirms `username`, in place
+   * of a policy. Then it is also decided whether a credential of that name gives the rights.
+   */
+  login?: string | null | undefined;
   /** Statements that are not saved, in place of `policy_name`. */
   policy?: Policy | null | undefined;
   /**
@@ -3659,6 +3718,12 @@ export interface SharedPolicy {
   managed_by?: string | undefined;
   /** Its name, unique among the tenant's objects of its type. */
   name: string;
+  /**
+   * After a write: another organization has registered this authority or issuer earlier, and comes first at an
+   * address that names no tenant. So its devices must connect to their tenant's server name, or send `TENANT.NAME`
+   * as their user name.
+   */
+  needs_server_name?: boolean | undefined;
   /** The number in its `ETag`. */
   revision: number;
   /** When it was last changed. */
@@ -3880,6 +3945,12 @@ export interface Template {
   managed_by?: string | undefined;
   /** Its name, unique among the tenant's objects of its type. */
   name: string;
+  /**
+   * After a write: another organization has registered this authority or issuer earlier, and comes first at an
+   * address that names no tenant. So its devices must connect to their tenant's server name, or send `TENANT.NAME`
+   * as their user name.
+   */
+  needs_server_name?: boolean | undefined;
   /** The number in its `ETag`. */
   revision: number;
   /** When it was last changed. */
@@ -4241,7 +4312,12 @@ export interface Token {
 /** How a token is signed (RFC 7518, 3.1). */
 export type TokenAlgorithm = "HS256" | "HS384" | "HS512" | "RS256" | "RS384" | "RS512" | "PS256" | "PS384" | "PS512" | "ES256" | "ES384" | "EdDSA";
 
-/** Who issues tokens (JWT) for devices. The token is the MQTT password. It holds until 30 seconds after its `exp`. */
+/**
+ * Who issues tokens (JWT) for devices. The token is the MQTT password. It holds until 30 seconds after its `exp`.
+ *
+ * A claim is named as it stands in the token. A nested one has a path, such as `firebase.tenant`, or a JSON
+ * pointer. A list of one value counts as that value.
+ */
 export interface TokenIssuer {
   /** After a write with `?wait=applied`. */
   applied?: Applied | null | undefined;
@@ -4258,6 +4334,12 @@ export interface TokenIssuer {
   managed_by?: string | undefined;
   /** Its name, unique among the tenant's objects of its type. */
   name: string;
+  /**
+   * After a write: another organization has registered this authority or issuer earlier, and comes first at an
+   * address that names no tenant. So its devices must connect to their tenant's server name, or send `TENANT.NAME`
+   * as their user name.
+   */
+  needs_server_name?: boolean | undefined;
   /** The number in its `ETag`. */
   revision: number;
   /** When it was last changed. */
@@ -4275,10 +4357,12 @@ export interface TokenIssuer {
    * tenant, whoever else registers the same issuer. An empty text removes it.
    */
   audience?: string | null | undefined;
+  /** The claim that has the audience, such as `client_id`. Default: `aud`. An empty text removes it. */
+  audience_claim?: string | null | undefined;
   /** The claim that the client identifier must be equal to. An empty text removes it. */
   client_id_claim?: string | null | undefined;
-  /** What the claim `iss` must be. */
-  issuer: TokenText;
+  /** What the claim `iss` must be. If this is empty, its tokens have none, and their devices must name their tenant. */
+  issuer: string;
   /**
    * The keys that sign tokens: a JSON Web Key Set (RFC 7517). A shared key that comes without `k` keeps the value
    * that the issuer has under its `kid`.
@@ -4298,6 +4382,11 @@ export interface TokenIssuer {
   policy_claim?: string | null | undefined;
   /** The name of a shared policy, in place of `policy`. */
   policy_name?: string | null | undefined;
+  /**
+   * The claim that must be the tenant's slug. With it, the issuer of a template may have any `audience`. An empty
+   * text removes it.
+   */
+  tenant_claim?: string | null | undefined;
   /** The claim that is the device's user name. Default: `sub`. */
   username_claim?: TokenText | undefined;
   /** The claims that its policy can use as `{claim.NAME}`. */
@@ -4325,12 +4414,14 @@ export interface TokenIssuerPut {
    * tenant, whoever else registers the same issuer. An empty text removes it.
    */
   audience?: string | null | undefined;
+  /** The claim that has the audience, such as `client_id`. Default: `aud`. An empty text removes it. */
+  audience_claim?: string | null | undefined;
   /** The claim that the client identifier must be equal to. An empty text removes it. */
   client_id_claim?: string | null | undefined;
   /** In place of `policy`: its devices may do everything in their tenant. */
   everything?: boolean | undefined;
-  /** What the claim `iss` must be. */
-  issuer: TokenText;
+  /** What the claim `iss` must be. If this is empty, its tokens have none, and their devices must name their tenant. */
+  issuer: string;
   /**
    * The keys that sign tokens: a JSON Web Key Set (RFC 7517). A shared key that comes without `k` keeps the value
    * that the issuer has under its `kid`.
@@ -4350,11 +4441,17 @@ export interface TokenIssuerPut {
   policy_claim?: string | null | undefined;
   /** The name of a shared policy, in place of `policy`. */
   policy_name?: string | null | undefined;
+  /**
+   * The claim that must be the tenant's slug. With it, the issuer of a template may have any `audience`. An empty
+   * text removes it.
+   */
+  tenant_claim?: string | null | undefined;
   /** The claim that is the device's user name. Default: `sub`. */
   username_claim?: TokenText | undefined;
   /**
-   * At most 8 claims that its policy can use as `{claim.NAME}`. Their values are strings or whole numbers. If the
-   * policy uses a claim that is added here or removed, connected devices have to connect again.
+   * At most 8 claims that its policy can use as `{claim.NAME}`, each as `NAME` or `NAME=CLAIM`. Their values are
+   * strings or whole numbers. If the policy uses a claim that is added here or removed, connected devices have to
+   * connect again.
    */
   variable_claims?: VariableClaim[] | null | undefined;
 }
@@ -4544,7 +4641,7 @@ export interface UserSession {
 /** A username without invisible characters, which does not look like an id nor like a step in a path. */
 export type Username = string;
 
-/** The name of a claim that a policy can use as `{claim.NAME}`. */
+/** A claim that a policy can use as `{claim.NAME}`: `NAME`, or `NAME=CLAIM`. */
 export type VariableClaim = string;
 
 /** `POST /v1/tenants/{tenant}/certificate-authorities/verification-code` */

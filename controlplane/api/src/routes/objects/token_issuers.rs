@@ -20,6 +20,8 @@ use crate::tenants::logins::check_url;
 
 const LACKS_AUDIENCE: &str = "Tokens that this issuer makes for other applications can log in. Set `audience`, or \
     `any_audience` if that is intended.";
+const NEEDS_SERVER_NAME: &str = "Another organization has registered this issuer earlier. Devices must connect to this \
+    tenant's server name, or send `TENANT.NAME` as their username.";
 
 pub(crate) fn resource() -> Resource {
     let operations = OpenApiRouter::new()
@@ -68,8 +70,8 @@ impl ObjectResource for TokenIssuer {
             client_id_claim: put.client_id_claim,
             policy_claim: put.policy_claim,
             variable_claims: put.variable_claims.or(former_claims).unwrap_or_default(),
-            audience_claim: None,
-            tenant_claim: None,
+            audience_claim: put.audience_claim,
+            tenant_claim: put.tenant_claim,
             precedence: None,
             policy: at.policy(put.policy, put.policy_name, put.everything)?,
         };
@@ -91,6 +93,8 @@ impl ObjectResource for TokenIssuer {
         put.issuer = object.issuer;
         put.audience = object.audience;
         put.any_audience = object.any_audience;
+        put.audience_claim = object.audience_claim;
+        put.tenant_claim = object.tenant_claim;
         match object.keys {
             TokenKeys::Inline(keys) => put.keys = Some(public_keys(&keys)),
             TokenKeys::Url(url) => put.keys_url = Some(url),
@@ -100,9 +104,12 @@ impl ObjectResource for TokenIssuer {
         put.client_id_claim = object.client_id_claim;
         put.policy_claim = object.policy_claim;
         (put.policy, put.policy_name) = how.policy(&object.policy);
+        let later = info.needs_server_name.then(|| NEEDS_SERVER_NAME.to_owned());
         let mut shown = Self::new(info, put);
         shown.variable_claims = object.variable_claims;
-        shown.warnings.extend(warning.into_iter().chain(unlisted));
+        shown
+            .warnings
+            .extend([warning, unlisted, later].into_iter().flatten());
         Some(shown)
     }
 

@@ -5,6 +5,7 @@ use std::collections::BTreeMap;
 use tessera_api_types::{
     EventWebhook, IntegrationPut, SharedPolicy, TemplatePut, TokenIssuer, TokenIssuerPut,
 };
+use tessera_domain::object::given_or_kept;
 use tessera_domain::template::{
     AUDIENCE, CONTENTS_BYTES_MAX, Contents, ENTRIES_MAX, IntegrationEntry, POLICIES_MAX,
 };
@@ -12,7 +13,9 @@ use tessera_domain::text::member;
 use tessera_domain::{Caps, Violation, setting};
 use tessera_store::TemplateRow;
 use tessera_tenancy::names::LABEL_LEN_MAX;
-use tessera_tenancy::{NameError, ObjectId, ObjectName, ObjectType, SettingValues, encode_hex};
+use tessera_tenancy::{
+    NameError, ObjectId, ObjectName, ObjectType, SettingValues, TenantObject, encode_hex,
+};
 
 use crate::app::App;
 use crate::error::ApiError;
@@ -103,16 +106,28 @@ impl Reader<'_> {
     }
 
     fn token_issuer(&mut self, name: ObjectName, mut put: TokenIssuerPut) -> Result<(), ApiError> {
-        let fault = |pointer: &str| {
-            let detail = "must be left out: each tenant accepts only tokens whose `aud` is `tessera:` and its own slug, \
-                so that one tenant's token cannot open another";
-            Err(Violation::new(pointer, "set_by_template", detail).into())
+        let former = self.former.map(|row| &row.contents);
+        let former = match former.and_then(|all| all.object(ObjectType::TokenIssuer, name.as_str()))
+        {
+            Some((_, TenantObject::TokenIssuer(former))) => Some(former),
+            Some(_) | None => None,
         };
-        if put.audience.get_or_insert_with(|| AUDIENCE.to_owned()) != AUDIENCE {
-            return fault("/audience");
+        let audience = given_or_kept(
+            put.audience.take(),
+            former.and_then(|one| one.audience.as_deref()),
+        );
+        let audience = put
+            .audience
+            .insert(audience.unwrap_or_else(|| AUDIENCE.to_owned()));
+        let former_claim = former.and_then(|one| one.tenant_claim.as_deref());
+        if audience != AUDIENCE && given_or_kept(put.tenant_claim.clone(), former_claim).is_none() {
+            let detail = "needs `tenant_claim`, so that one tenant's token cannot open another. Without both, each tenant accepts \
+                only tokens whose `aud` is `tessera:` and its own slug";
+            return Err(Violation::new("/audience", "set_by_template", detail).into());
         }
         if put.any_audience == Some(true) {
-            return fault("/any_audience");
+            let detail = "must be left out: give `audience` and `tenant_claim`, or neither";
+            return Err(Violation::new("/any_audience", "set_by_template", detail).into());
         }
         let is_unknown = |name: &String| self.contents.object(ObjectType::Policy, name).is_none();
         if put.policy_name.as_ref().is_some_and(is_unknown) {

@@ -72,6 +72,10 @@ function IssuerDetails({ object: issuer }: { object: TokenIssuer }): ReactNode {
         <Fact name="Username claim">
           <Mono text={username_claim} wraps />
         </Fact>
+        <Fact name="Claim with the audience">
+          {issuer.audience_claim && <Mono text={issuer.audience_claim} wraps />}
+        </Fact>
+        <Fact name="Tenant claim">{issuer.tenant_claim && <Mono text={issuer.tenant_claim} wraps />}</Fact>
         <Fact name="Client ID claim">{client_id_claim && <Mono text={client_id_claim} wraps />}</Fact>
         <Fact name="Policy claim">{policy_claim && <Mono text={policy_claim} wraps />}</Fact>
         <Fact name="Variable claims">

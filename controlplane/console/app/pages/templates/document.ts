@@ -44,7 +44,9 @@ function issuerOf(stored: TokenIssuer): Whole<TokenIssuerPut> {
     // A response has the statements of a shared policy too.
     policy: policy_name ? undefined : stored.policy,
     everything: undefined,
-    audience: undefined,
+    audience: stored.audience,
+    audience_claim: stored.audience_claim,
+    tenant_claim: stored.tenant_claim,
     any_audience: undefined,
   };
 }

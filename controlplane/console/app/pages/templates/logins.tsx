@@ -11,8 +11,8 @@ import { StatementsField } from "../../parts/policy/StatementsField";
 import { draftOf, statementsOf } from "../../parts/policy/statements";
 import { Badge } from "../../ui/Badge";
 import { useDraft } from "../../ui/draft";
+import { TextField } from "../../ui/fields";
 import { Mono } from "../../ui/Mono";
-import { Notice } from "../../ui/Notice";
 import { Prose } from "../../ui/Prose";
 import type { EditorProps, EntryKind } from "./kind";
 
@@ -56,15 +56,27 @@ function PolicyEditor({ stored, form }: EditorProps<"policies">): ReactNode {
   );
 }
 
+/** What the API shows for an issuer that has no audience of its own. */
+const AUDIENCE_OF_EACH_TENANT = "tessera:{tenant}";
+
 function IssuerEditor({ template, stored, form }: EditorProps<"token_issuers">): ReactNode {
-  const [draft, bind] = useDraft(issuerDraftOf(stored));
+  const [draft, bind] = useDraft({
+    ...issuerDraftOf(stored),
+    audience: stored?.audience === AUDIENCE_OF_EACH_TENANT ? "" : (stored?.audience ?? ""),
+  });
   const audience = (
-    <Notice title="Audience">
-      <Prose text="A token's `aud` claim must be `tessera:` followed by the name of its tenant." />
-    </Notice>
+    <TextField
+      label="Audience"
+      hint={
+        <Prose text="Needs a tenant claim. Without it, a token's `aud` must be `tessera:` followed by the name of its tenant." />
+      }
+      isOptional
+      isMono
+      {...bind("audience")}
+    />
   );
   return form(
-    () => ({ ...requestOf(draft), audience: undefined, any_audience: undefined }),
+    () => ({ ...requestOf(draft), audience: draft.audience, any_audience: undefined }),
     <>
       {stored && <IssuerWarnings issuer={stored} />}
       <IssuerFields bind={bind} audience={audience} />

@@ -30,7 +30,7 @@ const ALGORITHMS: readonly TokenAlgorithm[] = [
 
 interface Props {
   bind: Bind<IssuerDraft>;
-  /** A tenant chooses the audience, and a template does not. */
+  /** A tenant has more choices for the audience than a template. */
   audience: ReactNode;
 }
 
@@ -40,7 +40,7 @@ export function IssuerFields({ bind, audience }: Props): ReactNode {
     <>
       <TextField
         label="Issuer"
-        hint={<Prose text="Must match the token's `iss` claim exactly." />}
+        hint={<Prose text="Must match the token's `iss` claim exactly. Leave it empty if tokens have none." />}
         isMono
         placeholder="https://login.example.com"
         {...bind("issuer")}
@@ -48,6 +48,20 @@ export function IssuerFields({ bind, audience }: Props): ReactNode {
       <KeyFields bind={bind} />
       <AlgorithmsField {...bind("algorithms")} />
       {audience}
+      <TextField
+        label="Claim with the audience"
+        hint={<Prose text="Only if it is not `aud`. Cognito's access tokens have `client_id`." />}
+        isOptional
+        isMono
+        {...bind("audience_claim")}
+      />
+      <TextField
+        label="Tenant claim"
+        hint={<Prose text="A claim that must be the tenant's name. A nested one has a path, such as `app.tenant`." />}
+        isOptional
+        isMono
+        {...bind("tenant_claim")}
+      />
       <TextField
         label="Username claim"
         hint="The claim to use as the device's username."
@@ -70,7 +84,9 @@ export function IssuerFields({ bind, audience }: Props): ReactNode {
       />
       <TextField
         label="Variable claims"
-        hint={<Prose text="Up to 8 claims that the policy can use as `{claim.NAME}`, separated by commas." />}
+        hint={
+          <Prose text="Up to 8 claims that the policy can use as `{claim.NAME}`, separated by commas. `NAME=CLAIM` renames one." />
+        }
         isOptional
         isMono
         placeholder="site, team"

@@ -14,6 +14,8 @@ export interface IssuerDraft {
   algorithms: TokenAlgorithm[];
   audienceRule: AudienceRule;
   audience: string;
+  audience_claim: string;
+  tenant_claim: string;
   username_claim: string;
   client_id_claim: string;
   policy_claim: string;
@@ -38,6 +40,8 @@ export function draftOf(former?: TokenIssuer): IssuerDraft {
     algorithms: former?.algorithms ?? ["RS256", "ES256"],
     audienceRule: hasChosenAudience ? audienceRuleOf(former) : "named",
     audience: former?.audience ?? "",
+    audience_claim: former?.audience_claim ?? "",
+    tenant_claim: former?.tenant_claim ?? "",
     username_claim: former?.username_claim ?? "sub",
     client_id_claim: former?.client_id_claim ?? "",
     policy_claim: former?.policy_claim ?? "",
@@ -57,6 +61,8 @@ export function requestOf(draft: IssuerDraft): Whole<TokenIssuerPut> {
     algorithms,
     audience: audienceRule === "named" ? draft.audience : "",
     any_audience: audienceRule === "named" ? undefined : audienceRule === "any",
+    audience_claim: draft.audience_claim,
+    tenant_claim: draft.tenant_claim,
     username_claim: draft.username_claim,
     client_id_claim: draft.client_id_claim,
     policy_claim: draft.policy_claim,

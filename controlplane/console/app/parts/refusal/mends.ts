@@ -32,6 +32,7 @@ export function mendOf(attempt: ConnectAttempt): Mend | undefined {
     case "webhook_refused":
     case "webhook_failed":
       return { label: "Check login webhooks", to: "/tenants/$tenant/login-webhooks" };
+    case "client_id_denied":
     case "connect_denied":
     case "not_allowed":
       return { label: "Check policies", to: "/tenants/$tenant/policies" };

@@ -48,7 +48,7 @@ func templateEntryAttributes() attributes {
 	oneTarget := []validator.Object{objectvalidator.ExactlyOneOf(sibling("postgresql"), sibling("kafka"))}
 	return attributes{
 		"policies":       byName("Shared policies, by name.", attributes{"statements": policyStatements}),
-		"token_issuers":  byName("Token issuers, by name. A token needs the audience tessera:SLUG of its tenant.", loginPolicyAttributes, issuerAttributes()),
+		"token_issuers":  byName("Token issuers, by name. A token names its tenant in tenant_claim, or else by the audience tessera:SLUG.", loginPolicyAttributes, issuerAttributes()),
 		"event_webhooks": byName("Event webhooks, by name.", webhookAttributes(), eventAttributes, attributes{"headers_wo": httpAttributes()["headers_wo"]}),
 		"integrations": byName("Integrations, by name.", deliveryAttributes(), attributes{
 			"http":       schema.SingleNestedAttribute{Description: "A web service.", Attributes: httpAttributes(), Optional: true, Validators: oneTarget},

@@ -16,17 +16,22 @@ import (
 	"tessera.internal/tessera"
 )
 
+// templateAudience is what the API shows for the issuer of a template that has no audience of its own.
+const templateAudience = "tessera:{tenant}"
+
 type tokenIssuer struct {
 	object
 	issuerTerms
-	Audience    *string `tfsdk:"audience"`
-	AnyAudience *bool   `tfsdk:"any_audience"`
+	AnyAudience *bool `tfsdk:"any_audience"`
 }
 
-// issuerTerms is what the issuers of tenants and of templates share. Those of templates cannot choose their audience.
+// issuerTerms is what the issuers of tenants and of templates share. Those of templates cannot accept any audience.
 type issuerTerms struct {
 	loginPolicy
 	Issuer         string                   `tfsdk:"issuer"`
+	Audience       *string                  `tfsdk:"audience"`
+	AudienceClaim  *string                  `tfsdk:"audience_claim"`
+	TenantClaim    *string                  `tfsdk:"tenant_claim"`
 	Keys           *string                  `tfsdk:"keys"`
 	KeysURL        *string                  `tfsdk:"keys_url"`
 	Algorithms     []tessera.TokenAlgorithm `tfsdk:"algorithms"`
@@ -38,7 +43,6 @@ type issuerTerms struct {
 
 func (*tokenIssuer) schema() schema.Schema {
 	return objectSchema("Who issues tokens (JWT) for devices.", loginPolicyAttributes, issuerAttributes(), attributes{
-		"audience": optionalText("What the claim aud must be or contain."),
 		"any_audience": schema.BoolAttribute{
 			Description: "Whether tokens for any application may log in. Default: false.",
 			Optional:    true,
@@ -51,7 +55,10 @@ func issuerAttributes() attributes {
 	algorithms := setWithDefault("The algorithms that tokens may use. Default: RS256 and ES256.", "RS256", "ES256")
 	algorithms.Validators = []validator.Set{setvalidator.SizeAtLeast(1)}
 	return attributes{
-		"issuer": schema.StringAttribute{Description: "What the claim iss must be.", Required: true},
+		"issuer":         schema.StringAttribute{Description: "What the claim iss must be. Empty: the tokens have none.", Required: true},
+		"audience":       optionalText("What the claim aud must be or contain. In a template, it needs tenant_claim."),
+		"audience_claim": optionalText("The claim that has the audience. Default: aud."),
+		"tenant_claim":   optionalText("The claim that must be the tenant's slug."),
 		"keys": schema.StringAttribute{
 			Description: "The keys that sign tokens, as a JSON Web Key Set: jsonencode({ keys = [ … ] }).",
 			Optional:    true,
@@ -63,7 +70,7 @@ func issuerAttributes() attributes {
 		"username_claim":  textWithDefault("The claim that is the device's user name.", "sub"),
 		"client_id_claim": optionalText("The claim that the client identifier must be equal to."),
 		"policy_claim":    optionalText("The claim with the statements of a further policy."),
-		"variable_claims": setWithDefault("At most 8 claims that the policy can use as {claim.NAME}."),
+		"variable_claims": setWithDefault("At most 8 claims that the policy can use as {claim.NAME}, each as NAME or NAME=CLAIM."),
 	}
 }
 
@@ -72,7 +79,6 @@ func (t *tokenIssuer) read(ctx context.Context, op operation) (string, error) {
 	if err != nil {
 		return "", err
 	}
-	t.Audience = nilIfZero(found.Audience)
 	// The API shows its default, which is no change of an argument that is left out.
 	isDefault := found.AnyAudience != nil && !*found.AnyAudience
 	if t.AnyAudience != nil || !isDefault {
@@ -86,6 +92,10 @@ func (t *tokenIssuer) read(ctx context.Context, op operation) (string, error) {
 
 func (t *issuerTerms) refresh(found *tessera.TokenIssuer) error {
 	t.Issuer, t.KeysURL = found.Issuer, nilIfZero(found.KeysURL)
+	if t.Audience != nil || found.Audience != templateAudience {
+		t.Audience = nilIfZero(found.Audience)
+	}
+	t.AudienceClaim, t.TenantClaim = nilIfZero(found.AudienceClaim), nilIfZero(found.TenantClaim)
 	t.UsernameClaim, t.ClientIDClaim, t.PolicyClaim = found.UsernameClaim, nilIfZero(found.ClientIDClaim), nilIfZero(found.PolicyClaim)
 	t.Algorithms, t.loginPolicy = asSet(found.Algorithms), t.refreshed(found.PolicyName, found.Policy)
 	t.VariableClaims = asSet(found.VariableClaims)
@@ -122,11 +132,16 @@ func (t *tokenIssuer) update(ctx context.Context, op operation, before tokenIssu
 	if err != nil {
 		return err
 	}
-	body.Audience, body.AnyAudience = givenOrRemoved(t.Audience, before.Audience), t.AnyAudience
+	body.AnyAudience = t.AnyAudience
 	if t.AnyAudience == nil && before.AnyAudience != nil {
 		body.AnyAudience = new(false)
 	}
-	return errorOf(op.client.PutTokenIssuer(ctx, t.TenantID, t.Name, body, op.write(etag)...))
+	written, err := op.client.PutTokenIssuer(ctx, t.TenantID, t.Name, body, op.write(etag)...)
+	if err == nil && written.NeedsServerName {
+		op.diagnostics.AddWarning("Another organization has registered the token issuer "+t.Name+" earlier",
+			"Its devices must connect to the tenant's server name, or send TENANT.NAME as their user name.")
+	}
+	return err
 }
 
 // givenOrRemoved is the empty text if the plan removes a text. The API keeps what a request leaves out.
@@ -143,6 +158,9 @@ func (t issuerTerms) request(before issuerTerms) (tessera.TokenIssuerPut, error)
 	}
 	body := tessera.TokenIssuerPut{
 		Issuer:         t.Issuer,
+		Audience:       givenOrRemoved(t.Audience, before.Audience),
+		AudienceClaim:  givenOrRemoved(t.AudienceClaim, before.AudienceClaim),
+		TenantClaim:    givenOrRemoved(t.TenantClaim, before.TenantClaim),
 		KeysURL:        t.KeysURL,
 		Algorithms:     t.Algorithms,
 		UsernameClaim:  &t.UsernameClaim,
