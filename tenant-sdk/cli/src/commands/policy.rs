@@ -56,7 +56,7 @@ enum Action {
         wait: WaitArgs,
     },
     /// Check whether an action is allowed, and by which statement. Changes nothing.
-    Test(TestArgs),
+    Test(Box<TestArgs>),
 }
 
 #[derive(Debug, clap::Args)]
