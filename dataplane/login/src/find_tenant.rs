@@ -16,10 +16,10 @@ use self::certificate::Search;
 pub use self::copy::TenantCopier;
 use crate::identity::{Identity, Proof, has_key};
 use crate::issued::{NamedTenants, TokenTenants};
+use crate::password_fit::password_fit;
 use crate::provider::{Attempt, LoginRequest, Shown};
 use crate::refused::RefusedCause;
 use crate::tenant_names::{Named, TenantNames, slug_in_server_name};
-use crate::webhook::is_asked_about;
 use crate::work::Work;
 
 /// Finds the tenant of a device from its server name, certificate, token, secret or user name.
@@ -286,25 +286,6 @@ impl TenantFinder {
             [tenant] => self.config.tenant(*tenant),
             [] | [_, _, ..] => None,
         }
-    }
-}
-
-/// What a tenant has to check a password for a user name with. The most exact is the greatest.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
-pub(crate) enum PasswordFit {
-    None,
-    Webhook,
-    Credential,
-}
-
-pub(crate) fn password_fit(config: &Config, tenant: TenantId, username: &str) -> PasswordFit {
-    let name = username.parse().ok();
-    if is_asked_about(config, tenant, username) {
-        PasswordFit::Webhook
-    } else if name.is_some_and(|name| config.credential(tenant, &name).is_some()) {
-        PasswordFit::Credential
-    } else {
-        PasswordFit::None
     }
 }
 

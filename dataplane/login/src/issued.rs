@@ -13,10 +13,10 @@ use tessera_login_methods::token::{TokenError, UnverifiedToken, VerifiedToken};
 use tessera_tenancy::object::{CertificateAuthority, TokenIssuer};
 use tessera_tenancy::{CertificateFingerprint, DeviceUsername, ObjectId, TenantId, TenantObject};
 
-use crate::find_tenant::{PasswordFit, password_fit};
 use crate::identity::{LoggedIn, TokenTerms};
 use crate::keys::IssuerKeys;
 use crate::namesake;
+use crate::password_fit::{PasswordFit, password_fit};
 use crate::provider::{Attempt, LoginRequest};
 use crate::refused::RefusedCause;
 use crate::registered::{Exactness, Registered, first_in_line};

@@ -34,6 +34,7 @@ mod key_client;
 mod keys;
 mod login;
 mod namesake;
+mod password_fit;
 mod passwords;
 mod peer;
 mod provider;

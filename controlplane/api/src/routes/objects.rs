@@ -34,10 +34,10 @@ use crate::request::audit::{Audit, Auditor};
 use crate::request::outcome::{Audited, Outcome};
 use crate::request::read::{Read, with_etag};
 use crate::request::write::Write;
-use crate::routes::tokens;
 use crate::routing::resource::text_schema;
 use crate::shape;
 use crate::templates::managed::refuse_copied_object;
+use crate::tenants::issuers;
 use crate::tenants::logins::{PolicyChoice, SharedPolicies, check_url, has_policy, unnamed_policy};
 use crate::tenants::object_limits::{check_counts, refuse_if_used};
 
@@ -298,7 +298,7 @@ pub(crate) async fn delete<T: ObjectResource>(
                     &ShowContext::new(&policies, &tenant),
                 );
                 let successor = match T::TYPE == ObjectType::TokenIssuer {
-                    true => tokens::successor(tx, &tenant, &row).await?,
+                    true => issuers::successor(tx, &tenant, &row).await?,
                     false => None,
                 };
                 let config = tx.delete_object(tenant.id, row.id).await?;

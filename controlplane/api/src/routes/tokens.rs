@@ -5,9 +5,9 @@ use tessera_api_types::{NewToken, Secret, Token, TokenIssuer};
 use tessera_domain::Scope;
 use tessera_domain::policy::check_token_statements;
 use tessera_domain::text::check_username;
-use tessera_domain::token::{Issuers, TokenClaims, check_lifetime};
-use tessera_store::{ObjectRow, TenantRow, Tx};
-use tessera_tenancy::{ObjectId, ObjectType, Statement, TenantObject};
+use tessera_domain::token::{TokenClaims, check_lifetime};
+use tessera_store::{TenantRow, Tx};
+use tessera_tenancy::{ObjectId, Statement, TenantObject};
 use time::OffsetDateTime;
 use utoipa_axum::router::OpenApiRouter;
 
@@ -20,6 +20,7 @@ use crate::request::write::Write;
 use crate::routes::{collect, objects};
 use crate::routing::handler::routes;
 use crate::routing::resource::Resource;
+use crate::tenants::issuers::IssuerRows;
 
 pub(crate) fn resource() -> Resource {
     Resource::new(OpenApiRouter::new().routes(routes!(create_token)))
@@ -102,52 +103,12 @@ async fn sign_first(
     Ok(token.ok_or_else(cannot_sign)?.audited(audit))
 }
 
-/// The issuer that takes the place of one that is about to be deleted, if any does.
-pub(super) async fn successor(
-    tx: &mut Tx,
-    tenant: &TenantRow,
-    deleted: &ObjectRow,
-) -> Result<Option<(ObjectId, TenantObject)>, ApiError> {
-    let (id, key) = (ObjectId::from_bytes(random_bytes()?), random_bytes()?);
-    let rows = IssuerRows::read(tx, tenant).await?;
-    let issuer = rows.issuers().successor(deleted.object.name(), id, &key);
-    Ok(issuer.map(|issuer| (id, TenantObject::TokenIssuer(issuer))))
-}
-
 fn cannot_sign() -> ApiError {
     tracing::error!("no token can be signed with a new issuer");
     ApiError::internal()
 }
 
-/// All token issuers of a tenant, as they are stored.
-struct IssuerRows<'a> {
-    tenant: &'a TenantRow,
-    rows: Vec<ObjectRow>,
-}
-
-impl<'a> IssuerRows<'a> {
-    async fn read(tx: &mut Tx, tenant: &'a TenantRow) -> Result<Self, ApiError> {
-        let count_max = u32::try_from(TenantObject::COUNT_MAX).unwrap_or(u32::MAX);
-        let rows = tx.objects(tenant.id, ObjectType::TokenIssuer, "", count_max);
-        Ok(Self {
-            tenant,
-            rows: rows.await?,
-        })
-    }
-
-    fn issuers(&self) -> Issuers<'_> {
-        let all = self.rows.iter().filter_map(|row| {
-            let TenantObject::TokenIssuer(issuer) = &row.object else {
-                return None;
-            };
-            Some(issuer)
-        });
-        Issuers {
-            tenant: &self.tenant.slug,
-            all: all.collect(),
-        }
-    }
-
+impl IssuerRows<'_> {
     /// The response with a token. Its revision is that of the issuer, which is all that nodes must have.
     fn sign(&self, claims: &TokenClaims) -> Option<Outcome> {
         let (index, text) = self.issuers().sign(claims)?;

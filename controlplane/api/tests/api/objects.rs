@@ -419,7 +419,7 @@ async fn the_keys_of_a_token_issuer_are_checked_and_secret_ones_not_shown() {
             "/keys_url",
             "url_forbidden",
         ),
-        (with("issuer", json!("")), "/issuer", "empty"),
+        (with("issuer", json!(" ")), "/issuer", "empty"),
         (
             with("algorithms", json!(["none"])),
             "/algorithms/0",
