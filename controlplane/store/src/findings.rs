@@ -34,6 +34,13 @@ struct Reported<'a> {
 impl Tx {
     /// Takes a report. Tenants that this control plane does not know are left out.
     pub(crate) async fn note_findings(&mut self, all: &[TenantFinding]) -> Result<(), StoreError> {
+        // A new row needs this lock anyway. Taking it after a finding's would be a deadlock with the tenant's deletion.
+        let tenants = Vec::from_iter(all.iter().map(|one| one.tenant.as_bytes().to_vec()));
+        self.run(sqlx::query!(
+            "select from tenants where tenant_id = any($1) order by tenant_id for key share",
+            &tenants
+        ))
+        .await?;
         // One statement cannot write a row twice.
         let rows = all.iter().filter_map(Reported::of);
         let rows = rows.map(|row| ((row.tenant.clone(), row.kind, row.object.clone()), row));

@@ -166,3 +166,38 @@ async fn owners_get_one_mail_for_each_time_that_storage_fills_up() {
         "{mail}"
     );
 }
+
+/// Otherwise a deletion, which locks the tenant and then its findings, could end in a deadlock.
+#[tokio::test]
+async fn a_report_locks_no_finding_while_it_waits_for_the_tenant() {
+    let rig = Rig::start().await;
+    rig.tenant("acme").await;
+    let hook = json!({"url": "https://example.com/"});
+    let hook = rig.put("/v1/tenants/acme/event-webhooks/main", &hook);
+    let id = hook.expect(201).await.field("/id");
+    let mut reporter = Reporter::of_acme(&rig).await;
+    let fill = json!({"limit": "retained_bytes", "value": 100, "usage": 76, "when_full": "waits"});
+    let known = json!({"of": "storage", "fills": [fill]});
+    reporter.find(known.clone()).await;
+
+    let (mut deleting, mut watching) = (rig.database.owner().await, rig.database.owner().await);
+    let locking = sqlx::raw_sql("begin; select from tenants for update");
+    locking.execute(&mut deleting).await.unwrap();
+    let new = json!({"of": "webhook", "id": id, "name": "main", "is_failing": true});
+    let findings = [known, new].map(|one| json!({"tenant": reporter.tenant, "finding": one}));
+    let going_on = async {
+        let waits = "select exists (select from pg_stat_activity where datname = current_database() and wait_event_type = 'Lock')";
+        wait_until(&mut watching, waits).await;
+        let locking = sqlx::raw_sql("select from tenant_findings for update nowait; commit");
+        assert_eq!(
+            locking
+                .execute(&mut deleting)
+                .await
+                .unwrap()
+                .rows_affected(),
+            1
+        );
+    };
+    let sending = reporter.send(json!({"kind": "findings", "findings": findings}));
+    tokio::join!(sending, going_on);
+}
