@@ -2,23 +2,12 @@
 
 use serde::{Deserialize, Serialize};
 use sha2::{Digest as _, Sha256};
-use tessera_tenancy::{CertificateFingerprint, CredentialRecord, TenantId, TenantObject};
+use tessera_tenancy::{CertificateFingerprint, CredentialRecord, TenantObject};
 
 /// Something that a device shows: who issued its token or certificate, the certificate itself, or a custom domain.
 /// Different tenants may know the same.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 pub struct LoginHint([u8; 16]);
-
-/// Which tenants know a hint.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub enum HintedTenant {
-    /// None.
-    None,
-    /// This one only.
-    One(TenantId),
-    /// More than one: something else must name the tenant.
-    Several,
-}
 
 impl LoginHint {
     /// Tenants with the same hint that a login tries: the earliest. The devices of later ones must name their tenant.

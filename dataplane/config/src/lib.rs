@@ -109,7 +109,7 @@ pub use config::{Config, KeyIdOwner, MessageWriter};
 pub use copy::{CopyCursor, CopyError, CopyPage, Resolved};
 pub use disk::{Disk, DiskError, MemoryDisk, RowWrites, Visit};
 pub use draft::InvalidChange;
-pub use hint::{HintedTenant, LoginHint};
+pub use hint::LoginHint;
 pub use history::{AppliedPoint, TenantName};
 pub use issuer_keys::KEPT_KEYS_BYTES_MAX;
 pub use last_change::LastChange;

@@ -10,7 +10,7 @@ use tessera_tenancy::{
 
 use crate::config::Config;
 use crate::disk::DiskError;
-use crate::hint::{HintedTenant, LoginHint};
+use crate::hint::LoginHint;
 use crate::keys::{self, Bank, Kind};
 use crate::rows;
 use crate::tenant_objects::TenantObjects;
@@ -47,15 +47,6 @@ impl Config {
         let entry = (epoch, Arc::clone(&objects));
         self.objects_cache().insert(tenant, entry);
         Some(objects)
-    }
-
-    /// Which tenant knows what a device shows. It reads the disk.
-    pub fn tenant_by_hint(&self, hint: LoginHint) -> HintedTenant {
-        match self.tenants_by_hints([hint], 2)[..] {
-            [] => HintedTenant::None,
-            [tenant] => HintedTenant::One(tenant),
-            [_, _, ..] => HintedTenant::Several,
-        }
     }
 
     /// At most `max` tenants that know any of these hints, the earliest first. Of each hint, only the first

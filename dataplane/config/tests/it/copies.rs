@@ -5,8 +5,8 @@ use std::ops::ControlFlow;
 
 use proptest::prelude::*;
 use tessera_config::{
-    AppliedPoint, Config, CopyError, CopyPage, Disk as _, HintedTenant, LoginHint, MemoryDisk,
-    MessageWriter, PushRefused, TenantName,
+    AppliedPoint, Config, CopyError, CopyPage, Disk as _, LoginHint, MemoryDisk, MessageWriter,
+    PushRefused, TenantName,
 };
 use tessera_tenancy::{ChangeBody, ChangeId, CredentialId, Frame, Revision, TenantId};
 
@@ -356,13 +356,13 @@ fn a_hint_is_never_answered_from_some_of_its_tenants() {
     whole.push(register(ACME));
     partial.push(register(ACME));
     partial.copy(hint.clone(), &whole).unwrap();
-    assert_eq!(issued_by(&partial.config), HintedTenant::One(ACME));
+    assert_eq!(issued_by(&partial.config), [ACME]);
     partial.push(register(GLOBEX));
     assert!(!partial.config.use_copy(&hint));
     partial.assert_cannot_copy(hint.clone(), &whole);
     whole.push(register(GLOBEX));
     partial.copy(hint, &whole).unwrap();
-    assert_eq!(issued_by(&partial.config), HintedTenant::Several);
+    assert_eq!(issued_by(&partial.config).len(), 2);
 }
 
 #[test]

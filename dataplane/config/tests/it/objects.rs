@@ -1,6 +1,6 @@
 use std::sync::Arc;
 
-use tessera_config::{Config, HintedTenant, InvalidChange, LoginHint, MemoryDisk, PushRefused};
+use tessera_config::{Config, InvalidChange, LoginHint, MemoryDisk, PushRefused};
 use tessera_tenancy::object::{
     CertificateAuthority, CertificateField, SharedPolicy, TokenAlgorithm, TokenIssuer, TokenKeys,
 };
@@ -72,8 +72,8 @@ fn with_certificate(tenant: TenantId, id: u8, username: &str) -> (TenantId, Chan
     (tenant, ChangeBody::Credential { id, record })
 }
 
-pub(crate) fn issued_by(config: &Config) -> HintedTenant {
-    config.tenant_by_hint(LoginHint::of_token_issuer(ISSUER))
+pub(crate) fn issued_by(config: &Config) -> Vec<TenantId> {
+    config.tenants_by_hints([LoginHint::of_token_issuer(ISSUER)], 2)
 }
 
 #[test]
@@ -103,12 +103,9 @@ fn objects_are_found_by_their_tenant_and_by_what_devices_show() {
         "an issuer has no statements"
     );
     assert!(Arc::ptr_eq(&objects, &config.objects(ACME)), "it is cached");
-    assert_eq!(issued_by(&config), HintedTenant::One(ACME));
+    assert_eq!(issued_by(&config), [ACME]);
     let by_authority = LoginHint::of_certificate_issuer(&SUBJECT);
-    assert_eq!(
-        config.tenant_by_hint(by_authority),
-        HintedTenant::One(GLOBEX)
-    );
+    assert_eq!(config.tenants_by_hints([by_authority], 2), [GLOBEX]);
     // A credential's change leaves the cached objects alone, an object's change does not.
     stream
         .send(changes(5, vec![set_credential(ACME, 1, "s-1", &[1])]))
@@ -121,7 +118,7 @@ fn objects_are_found_by_their_tenant_and_by_what_devices_show() {
     ];
     stream.send(changes(6, next)).unwrap();
     assert_eq!(config.objects(ACME).iter().count(), 1);
-    assert_eq!(issued_by(&config), HintedTenant::One(GLOBEX));
+    assert_eq!(issued_by(&config), [GLOBEX]);
     drop(stream);
     let reopened = open(&disk);
     assert_eq!(*reopened.objects(ACME), *config.objects(ACME));
@@ -158,13 +155,13 @@ fn what_two_tenants_know_names_neither_and_a_removed_tenant_does_not_count() {
         set_object(ACME, 2, issuer(ISSUER)),
     ];
     stream.send(changes(0, bodies)).unwrap();
-    assert_eq!(issued_by(&config), HintedTenant::One(ACME));
+    assert_eq!(issued_by(&config), [ACME]);
     stream
         .send(changes(4, vec![set_object(GLOBEX, 3, issuer(ISSUER))]))
         .unwrap();
-    assert_eq!(issued_by(&config), HintedTenant::Several);
+    assert_eq!(issued_by(&config).len(), 2);
     stream.send(changes(5, vec![remove_tenant(ACME)])).unwrap();
-    assert_eq!(issued_by(&config), HintedTenant::One(GLOBEX));
+    assert_eq!(issued_by(&config), [GLOBEX]);
     assert_eq!(config.objects(ACME).iter().count(), 0);
     stream
         .send(changes(6, vec![remove_tenant(GLOBEX)]))
@@ -189,7 +186,7 @@ fn a_certificate_finds_its_credential_in_each_tenant() {
     assert_eq!(found(ACME).unwrap().0, credential_id(1));
     assert_eq!(found(GLOBEX).unwrap().0, credential_id(2));
     let by_certificate = LoginHint::of_certificate(&DEVICE);
-    assert_eq!(config.tenant_by_hint(by_certificate), HintedTenant::Several);
+    assert_eq!(config.tenants_by_hints([by_certificate], 2).len(), 2);
     let taken = stream.send(changes(4, vec![with_certificate(ACME, 3, "three")]));
     let Err(PushRefused::Change { cause, .. }) = taken else {
         panic!("one certificate, two credentials: {taken:?}");
@@ -229,7 +226,7 @@ fn a_snapshot_replaces_objects_and_tells_of_the_difference() {
     let objects = config.objects(ACME);
     let ids: Vec<ObjectId> = objects.iter().map(|(id, _)| id).collect();
     assert_eq!(ids, [object_id(2)]);
-    assert_eq!(issued_by(&config), HintedTenant::One(ACME));
+    assert_eq!(issued_by(&config), [ACME]);
 }
 
 #[test]
