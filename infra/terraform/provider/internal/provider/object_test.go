@@ -39,7 +39,12 @@ func issuerWithKey(key, arguments string) string {
 }
 
 func tokenOf(key string) string {
-	claims := fmt.Appendf(nil, `{"iss":"app","sub":"device","exp":%d}`, time.Now().Add(time.Hour).Unix())
+	return tokenWith(key, "")
+}
+
+// tokenWith takes further claims as members of a JSON object, each with a comma after it.
+func tokenWith(key, further string) string {
+	claims := fmt.Appendf(nil, `{%s"iss":"app","sub":"device","exp":%d}`, further, time.Now().Add(time.Hour).Unix())
 	text := encode([]byte(`{"alg":"HS256"}`)) + "." + encode(claims)
 	signature := hmac.New(sha256.New, []byte(key))
 	signature.Write([]byte(text))
@@ -73,6 +78,30 @@ func TestAccAPolicyInUseIsRenamed(t *testing.T) {
 		},
 		{PreConfig: takeName, Config: config("taken", "b"), ExpectError: message("slug_taken")},
 		{PreConfig: i.change(http.MethodDelete, i.path("credentials", "other"), nil), Config: config("second", "b")},
+	})
+}
+
+func TestAccTheClaimsForAudienceAndTenant(t *testing.T) {
+	i := connect(t, "claims")
+	key := strings.Repeat("c", 32)
+	config := func(arguments string) string {
+		return i.tenant(`plan = "pro"`) + issuerWithKey(key, "everything = true\naudience = \"shop\"\n"+arguments)
+	}
+	accepts := func(claims string) resource.TestCheckFunc { return i.accepts(tokenWith(key, claims), "a") }
+	refuses := func(claims string) resource.TestCheckFunc { return i.refuses(tokenWith(key, claims), "a", badPassword) }
+	i.run([]resource.TestStep{
+		{
+			Config: config("audience_claim = \"client_id\"\ntenant_claim = \"customer\""),
+			Check: all(
+				accepts(`"client_id":"shop","customer":"claims",`),
+				refuses(`"aud":"shop","customer":"claims",`),
+				refuses(`"client_id":"shop","customer":"other",`),
+				refuses(`"client_id":"shop",`),
+			),
+		},
+		importsInTenant("tessera_token_issuer.it", i.slug+"/app", "keys", "everything"),
+		// The API keeps what a request leaves out, so the provider must remove them.
+		{Config: config(""), Check: all(accepts(`"aud":"shop",`), refuses(`"client_id":"shop","customer":"claims",`))},
 	})
 }
 

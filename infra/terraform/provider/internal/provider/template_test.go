@@ -5,6 +5,7 @@ import (
 	"net"
 	"net/http"
 	"net/http/httptest"
+	"strings"
 	"testing"
 
 	"github.com/hashicorp/terraform-plugin-testing/helper/resource"
@@ -80,6 +81,36 @@ func TestAccTemplate(t *testing.T) {
 		{PreConfig: i.change(http.MethodPut, path, api.Object{}), Config: config(2, ""), Check: all(secret(signingSecret, true), i.has(path, `"connections":5`))},
 		{Config: i.template("policies = {}"), Check: i.omits(path, "device")},
 		{Config: i.organization(""), Check: i.lacks(path)},
+	})
+}
+
+func TestAccTheAudienceOfATemplatesIssuer(t *testing.T) {
+	i := connect(t, "audiences")
+	key := strings.Repeat("a", 32)
+	template := func(arguments string) string {
+		return i.template(fmt.Sprintf(`token_issuers = { app = {
+			issuer = "app", algorithms = ["HS256"], everything = true
+			keys   = jsonencode({ keys = [{ kty = "oct", k = %q }] })
+			%s
+		} }`, encode([]byte(key)), arguments))
+	}
+	const fixed = "audience = \"shop\"\ntenant_claim = \"customer\""
+	path := api.Path("organizations", i.slug, "templates", "customer")
+	i.run([]resource.TestStep{
+		// With one audience and no claim, a token would open every tenant.
+		{Config: template(`audience = "shop"`), ExpectError: message("tenant_claim")},
+		{
+			Config: template(fixed) + i.ownedTenant("template = tessera_template.owned.name"),
+			Check: all(
+				i.accepts(tokenWith(key, `"aud":"shop","customer":"audiences",`), "a"),
+				i.refuses(tokenWith(key, `"aud":"shop","customer":"other",`), "a", badPassword),
+				i.refuses(tokenWith(key, `"aud":"other","customer":"audiences",`), "a", badPassword),
+			),
+		},
+		{
+			Config: template("") + i.ownedTenant("template = tessera_template.owned.name"),
+			Check:  all(i.has(path, templateAudience), i.omits(path, "shop"), resource.TestCheckNoResourceAttr(theTemplate, "token_issuers.app.audience")),
+		},
 	})
 }
 
