@@ -169,6 +169,19 @@ tests:
         eval_time: 7m
         exp_samples: [{ labels: '{alertname="TesseraBackupOld", instance="a"}', value: 1 }]
 
+  # The first tenant is created after two hours. Only b then gets a backup, a day later.
+  - interval: 5m
+    input_series:
+      - { series: 'tessera_backup_age_seconds{instance="a"}', values: "_x24 0+300x440" }
+      - { series: 'tessera_backup_age_seconds{instance="b"}', values: "_x24 0+300x287 0+300x152" }
+    promql_expr_test:
+      - expr: *fired
+        eval_time: 38h
+        exp_samples: []
+      - expr: *fired
+        eval_time: 38h15m
+        exp_samples: [{ labels: '{alertname="TesseraBackupOld", instance="a"}', value: 1 }]
+
   - interval: 1m
     input_series:
       - { series: 'tessera_usage_batches_waiting{instance="a"}', values: "1x30" }

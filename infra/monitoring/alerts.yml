@@ -110,12 +110,13 @@ groups:
           summary: A mail was dropped, because the SMTP server did not accept it in time.
           runbook: docs/alerts.md#tesseramailexpired
 
+      # Until the first backup, the age is that of the first tenant.
       - alert: TesseraBackupOld
         expr: tessera_backup_age_seconds > 36 * 3600
         for: 5m
         labels: { severity: warning }
         annotations:
-          summary: The newest backup is more than 36 hours old.
+          summary: No backup has been made for more than 36 hours.
           runbook: docs/alerts.md#tesserabackupold
 
       - alert: TesseraClockWrong
