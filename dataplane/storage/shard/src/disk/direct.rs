@@ -64,7 +64,7 @@ impl DiskFile for DirectFile {
             let blocks = aligned(&mut buffer, part.len());
             blocks.copy_from_slice(part);
             self.reserve
-                .with_room(|| self.file.write_all_at(blocks, offset))?;
+                .until_written(|| self.file.write_all_at(blocks, offset))?;
             offset += part.len() as u64;
         }
         Ok(())

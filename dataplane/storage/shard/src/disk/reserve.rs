@@ -5,6 +5,9 @@
 //! tried again. The other half stays, because the other program may take what was freed. From then
 //! on nothing more is stored. The next start deletes the file, because it has to write too. The
 //! space is reserved again when there is enough.
+//!
+//! btrfs needs new space even to overwrite, and the other program may take each half as it is freed. So a write that finds no
+//! reserve either waits for room.
 
 use std::fs::{self, File};
 use std::io;
@@ -12,6 +15,7 @@ use std::ops::Bound;
 use std::os::unix::fs::{FileExt as _, MetadataExt as _};
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
+use std::time::Duration;
 
 use parking_lot::Mutex;
 use redb::backends::FileBackend;
@@ -28,6 +32,8 @@ const RESERVE_FILE: &str = "reserve";
 const PART_MIN: u64 = 256 * 1024;
 /// A reserve that has to be written grows by this much at a time, so that commits do not wait for it.
 const WRITTEN_STEP: usize = 4 * 1024 * 1024;
+/// Pause before a write is tried again on a disk without any room.
+const NO_ROOM_PAUSE: Duration = Duration::from_millis(100);
 
 /// Frees the space that the engine has reserved in its folder. Call it at the start of the process,
 /// before anything else is written to the same disk.
@@ -89,6 +95,31 @@ impl Reserve {
             }
         }
         Ok(())
+    }
+
+    /// Runs a write that must not fail for lack of room: redb and the journal cannot go on after that.
+    pub(crate) fn until_written<T>(&self, write: impl Fn() -> io::Result<T>) -> io::Result<T> {
+        let mut is_logged = false;
+        loop {
+            let written = self.with_room(&write);
+            let (Err(error), Some(held)) = (&written, &self.0) else {
+                return written;
+            };
+            if !is_out_of_space(error) {
+                return written;
+            }
+            held.gauge.set_full();
+            if !std::mem::replace(&mut is_logged, true) {
+                tracing::warn!(
+                    "the disk is full, and the reserved space is used up: a write waits for room"
+                );
+            }
+            #[expect(
+                clippy::disallowed_methods,
+                reason = "the write blocks this thread anyway, and only real files have a reserve"
+            )]
+            std::thread::sleep(NO_ROOM_PAUSE);
+        }
     }
 
     /// Runs a write. While the disk is full, frees reserved space and tries again.
@@ -208,7 +239,7 @@ impl StorageBackend for ReservedFile {
         if self.steps.has_steps() {
             free_behind(&self.plain, len, &self.steps)?;
         }
-        Ok(self.reserve.with_room(|| Ok(self.file.set_len(len)?))?)
+        Ok(self.reserve.until_written(|| Ok(self.file.set_len(len)?))?)
     }
 
     fn sync_data(&self) -> Result<(), BackendError> {
@@ -218,7 +249,7 @@ impl StorageBackend for ReservedFile {
 
     fn write(&self, offset: u64, data: &[u8]) -> Result<(), BackendError> {
         self.reserve
-            .with_room(|| Ok(self.file.write(offset, data)?))?;
+            .until_written(|| Ok(self.file.write(offset, data)?))?;
         Ok(self.steps.after_write(&self.plain, data.len())?)
     }
 
@@ -290,6 +321,20 @@ mod tests {
         release_reserve(temp.path()).unwrap();
         release_reserve(temp.path()).unwrap();
         assert!(!path.exists());
+    }
+
+    #[test]
+    fn a_write_of_the_engine_outlasts_a_disk_that_stays_full_without_the_reserve() {
+        let temp = tempfile::tempdir().unwrap();
+        let (reserve, attempts) = (taken(temp.path(), BYTES), Cell::new(0));
+        let write = || match attempts.replace(attempts.get() + 1) < 4 {
+            true => full(),
+            false => Ok(()),
+        };
+        reserve.until_written(write).unwrap();
+        assert_eq!(reserve.held_and_missing(), (0, BYTES));
+        let broken = || Err::<(), _>(io::Error::other("broken"));
+        assert!(reserve.until_written(broken).is_err());
     }
 
     #[test]
