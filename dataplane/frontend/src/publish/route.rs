@@ -34,7 +34,7 @@ use tessera_inbox::{
 use tessera_mqtt::{Message, Qos};
 use tessera_session::{delivered_qos, delivered_retain};
 use tessera_store_base::MemoryPermit;
-use tessera_tenancy::{LimitCode, PrincipalId};
+use tessera_tenancy::{LimitCode, PrincipalId, SessionHandover};
 use tokio::sync::oneshot;
 
 use self::backlog::queues_qos0;
@@ -543,7 +543,9 @@ impl Walk<'_> {
     /// Such a message must not take the room of others in the queue. In doubt it is queued, and checked when it is delivered.
     /// So is one for an integration, because this node may not know its newest filters yet.
     fn is_filtered_out(&self, target: &InboxTarget) -> bool {
-        if !self.tenant.filters_messages() || target.is_integration() {
+        let may_have_passed =
+            || self.tenant.limits.settings().session_handover == SessionHandover::AllLogins;
+        if !self.tenant.filters_messages() || target.is_integration() || may_have_passed() {
             return false;
         }
         let (tenant, topic) = (self.tenant.id, &self.publication.message.topic);

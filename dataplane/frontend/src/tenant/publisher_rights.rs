@@ -235,8 +235,8 @@ impl TenantRights<'_> {
             })
     }
 
-    /// Whether the policy of a stored session's owner surely denies it a topic. If the owner cannot log in any more, the
-    /// session may pass to another login, so nothing is denied.
+    /// Whether the policy of a stored session's owner surely denies it a topic. A session keeps its first owner when it passes to
+    /// another login, which may read more. So only a credential that can still log in counts.
     pub(crate) fn is_denied_reading(
         &mut self,
         owner: PrincipalId,
@@ -247,7 +247,8 @@ impl TenantRights<'_> {
             .is_ok_and(|owner| match &owner.rights {
                 Rights::None | Rights::All => false,
                 Rights::Policy(bound) => {
-                    owner.is_present && !bound.allows(Action::Subscribe, client, topic)
+                    let is_credential = owner.is_present && bound.username.is_some();
+                    is_credential && !bound.allows(Action::Subscribe, client, topic)
                 }
             })
     }

@@ -169,6 +169,56 @@ async fn a_session_passes_to_a_token_of_its_user_name_only_if_the_tenant_says_so
 }
 
 #[tokio::test(start_paused = true)]
+async fn a_session_that_has_passed_on_is_not_filtered_by_the_policy_of_its_first_login() {
+    let harness = Harness::start().await;
+    let reading = |topic: &str| {
+        let (effect, actions) = (Effect::Allow, vec![Action::Subscribe]);
+        let topics = vec![topic.to_owned()];
+        Policy::Statements(
+            vec![Statement {
+                effect,
+                actions,
+                topics,
+            }]
+            .try_into()
+            .unwrap(),
+        )
+    };
+    let mut issuer = set_issuer();
+    if let ChangeBody::Object {
+        object: TenantObject::TokenIssuer(issuer),
+        ..
+    } = &mut issuer.1
+    {
+        issuer.policy = reading("a");
+    }
+    harness.change(issuer);
+    let filtering = TenantSettings {
+        wide_subscriptions: tessera_tenancy::WideSubscriptions::Filter,
+        ..impatient_settings()
+    };
+    harness.change(set_tenant_with(ACME, free(), filtering));
+    let connect = async || {
+        let mut device = harness.device().await;
+        device
+            .hello_with_password(&Hello::persistent(ACME, "app"), &token("user"))
+            .await;
+        device
+    };
+    let mut app = connect().await;
+    app.subscribe("#", Qos::AtLeastOnce).await;
+    app.farewell().await;
+    let record = CredentialRecord::new("user".parse().unwrap(), reading("b"));
+    let id = credential_id(ACME, "user");
+    harness.change((tenant_id(ACME), ChangeBody::Credential { id, record }));
+    let mut publisher = harness.connected(&Hello::new(ACME, "publisher")).await;
+    publisher
+        .publish_message(message("b", "kept", Qos::AtLeastOnce))
+        .await;
+    assert_eq!(connect().await.receive_payload().await, "kept");
+}
+
+#[tokio::test(start_paused = true)]
 async fn after_a_handover_a_will_has_the_rights_of_the_new_login() {
     let harness = Harness::start().await;
     harness.change(set_issuer());
