@@ -1,6 +1,7 @@
 //! `tessera backup` and `tessera restore`, with every command of `docs/backup.md`.
 
 mod conversion;
+mod drill;
 mod many_tenants;
 mod older;
 mod operator;
@@ -26,6 +27,8 @@ const BACKUP_NODE: &str = "backup node --to /var/backups/tessera/monday";
 const BACKUP_TENANT: &str = "backup tenant acme --to /var/backups/tessera/acme";
 const CHECK: &str = "backup check --from /var/backups/tessera/acme";
 const RESTORE_TENANT: &str = "restore tenant acme --from /var/backups/tessera/acme --yes";
+const RESTORE_CONFIGURATION: &str =
+    "restore tenant acme --from /var/backups/tessera/acme --configuration --yes";
 const RESTORE_DATA: &str =
     "restore tenant acme --from /var/backups/tessera/monday --data-only --yes";
 const RESTORE_COPY: &str =
@@ -48,10 +51,11 @@ fn the_tests_run_the_commands_of_the_page() {
         scheduled::BACKUP,
         scheduled::CHECK,
         RESTORE_TENANT,
-        RESTORE_DATA,
+        RESTORE_CONFIGURATION,
         RESTORE_COPY,
         RESTORE_WITHOUT_KEY,
         RESTORE_NODE,
+        scheduled::RESTORE_KEYS,
         scheduled::RESTORE_DATABASE,
         scheduled::RESTORE_NODE,
         BACKUP_TO_S3,
@@ -102,7 +106,7 @@ async fn a_node_that_has_lost_its_folder_gets_everything_back() {
     dev.stop().await;
     fs::remove_dir_all(sandbox.data().join("node")).unwrap();
     let mut dev = sandbox.start().await;
-    assert_eq!(retained(&device, "state").await, BTreeSet::new());
+    assert!(std::net::TcpStream::connect(("127.0.0.1", device.port)).is_err());
     let restored = operator.run(RESTORE_NODE).await;
     assert_eq!(
         restored.as_array().unwrap().len(),
@@ -149,7 +153,11 @@ async fn a_tenant_is_restored_on_three_nodes_while_another_one_goes_on() {
     operator.run(BACKUP_TENANT).await;
 
     let later = damage(&operator, &device).await;
-    operator.run(RESTORE_TENANT).await;
+    let unconfirmed = RESTORE_CONFIGURATION.replace(" --yes", "");
+    operator
+        .is_refused(&unconfirmed, "deletes: credential later, policy later\n")
+        .await;
+    operator.run(RESTORE_CONFIGURATION).await;
     assert_eq!(operator.config().await, config);
     assert!(!later.is_accepted().await);
     // A backup of restored queues has their messages apart from new ones, too.
@@ -197,6 +205,61 @@ async fn backs_up_from_the_only_usable_replica(operator: &Operator<'_>, device: 
             .for_each(|folder| fs::remove_file(folder).unwrap());
     }
     assert!(warnings.contains("is read from node"), "{warnings}");
+}
+
+#[tokio::test]
+async fn a_restore_keeps_the_present_logins_and_can_leave_the_queues_of_clients_empty() {
+    let (sandbox, backups) = (Sandbox::new(), tempfile::tempdir().unwrap());
+    let mut dev = sandbox.start().await;
+    let operator = operator(&sandbox, backups.path());
+    let device = operator.create_acme().await;
+    let stolen = operator.login("stolen --everything").await;
+    operator.run(BACKUP_TENANT).await;
+    operator.run(BACKUP_NODE).await;
+    operator.run("credential delete acme stolen").await;
+    let (later, config) = (
+        damage(&operator, &device).await,
+        operator.run("policy list acme").await,
+    );
+    let unconfirmed = RESTORE_CONFIGURATION.replace(" --yes", "");
+    operator
+        .is_refused(
+            &unconfirmed,
+            "revives, whether revoked or not: credential stolen\n",
+        )
+        .await;
+
+    for line in [RESTORE_TENANT, RESTORE_NODE] {
+        let ended = operator.output(&format!("{line} --without-queues")).await;
+        let said = text(&ended.stderr);
+        assert!(ended.status.success(), "{said}");
+        for expected in [
+            "revives: nothing",
+            "checked: a node has accepted a login",
+            "checked: a node has read a stored message",
+        ] {
+            assert!(said.contains(expected), "{said}");
+        }
+        assert!(later.is_accepted().await && !stolen.is_accepted().await);
+        assert_eq!(operator.run("policy list acme").await, config);
+        assert_eq!(
+            operator
+                .run("credential list acme")
+                .await
+                .as_array()
+                .unwrap()
+                .len(),
+            2
+        );
+        assert_eq!(retained(&device, "state").await, ["open".to_owned()].into());
+        let mut away = v311::Client::connect(&device, "away", false).await;
+        away.publish("queued/a", QoS::AtLeastOnce, false, "new")
+            .await;
+        assert_eq!(text(&away.next().await.payload), "new");
+        let mut worker = v311::Client::connect(&device, "worker", false).await;
+        assert_eq!(text(&worker.next().await.payload), "job");
+    }
+    dev.stop().await;
 }
 
 #[tokio::test]
@@ -435,10 +498,13 @@ async fn an_interrupted_backup_to_s3_and_an_interrupted_restore_are_continued() 
         (1, 2)
     );
 
-    // The first read checks the file, the second one restores it.
-    s3.refuse("GET credentials-000000.json", 1);
+    // The first read checks the file, the second one compares it, and the third one restores it.
+    s3.refuse("GET credentials-000000.json", 2);
     operator
-        .is_refused(RESTORE_FROM_S3, "stays suspended")
+        .is_refused(
+            &format!("{RESTORE_FROM_S3} --configuration"),
+            "stays suspended",
+        )
         .await;
     assert!(device.is_closed_unanswered().await);
     for disturbing in [
@@ -452,6 +518,7 @@ async fn an_interrupted_backup_to_s3_and_an_interrupted_restore_are_continued() 
     let (before, reads) = (dev.ready.clone(), s3.count("GET data-000000"));
     kill(dev.node_pid(), Signal::KILL);
     dev.until_ready_again(&before).await;
+    // Without the option, it goes on with the configuration that it has begun.
     operator.run(RESTORE_FROM_S3).await;
     assert_eq!(
         s3.count("GET data-000000"),

@@ -38,14 +38,15 @@ async fn nodes_accept_a_restored_database_without_an_operator() {
         "nothing was lost"
     );
 
-    // Restore the backup while the control plane runs. Later changes are lost.
+    // Restore the backup while the control plane runs. The node gives the later credential back.
     restore(&database, &dump);
     installation.until_ready().await;
-    until("a credential that the backup lacks is refused", || async {
-        !after.is_accepted().await
+    until("the node takes the restored configuration", || async {
+        installation.logged("node").contains(OTHER_HISTORY)
     })
     .await;
-    assert!(installation.logged("node").contains(OTHER_HISTORY));
+    assert!(after.is_accepted().await);
+    installation.revoke(&after).await;
     let mut keeper = v311::Client::connect(&before, "keeper", false).await;
     assert_eq!(
         text(&keeper.next().await.payload),
@@ -90,8 +91,12 @@ async fn nodes_accept_a_promoted_standby_with_and_without_lost_changes() {
     third.sql("select pg_promote()").unwrap();
     installation.use_database(&third.database(DATABASE));
     installation.until_ready().await;
-    installation.revoke(&device).await;
     installation.device("five").await;
+    assert!(!device.is_accepted().await);
+    let credentials = third
+        .database(DATABASE)
+        .sql("select string_agg(username, ' ' order by username) from credentials");
+    assert_eq!(credentials.unwrap().trim(), "five four three two");
     assert!(installation.logged("node").contains(OTHER_HISTORY));
     assert!(installation.logged("control").contains("lost changes"));
 }

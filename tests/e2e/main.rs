@@ -50,6 +50,7 @@ mod provided_limits;
 mod refusals;
 mod released;
 mod sign_in;
+mod single_node;
 mod standalone;
 mod stored;
 mod templates;

@@ -7,6 +7,7 @@ pub(crate) mod long_requests;
 pub(crate) mod password_hashing;
 pub(crate) mod push_source;
 pub(crate) mod read_events;
+mod returning_nodes;
 
 use std::sync::Arc;
 use std::sync::atomic::AtomicBool;
@@ -76,6 +77,7 @@ pub(crate) struct App {
     pub(crate) database_limit: Duration,
     pub(crate) database_outage: Outage,
     pub(crate) check_in_outage: Outage,
+    pub(crate) returning_nodes: returning_nodes::ReturningNodes,
     pub(crate) hub: Hub,
     /// There are nodes, and they still lack the labels of some credential.
     pub(crate) is_pushing_labels: AtomicBool,
@@ -154,6 +156,7 @@ impl App {
             database_limit: options.database_limit,
             database_outage: Outage::default(),
             check_in_outage: Outage::after(FAILURES_TOLERATED),
+            returning_nodes: returning_nodes::ReturningNodes::default(),
             hub,
             is_pushing_labels: AtomicBool::new(false),
             propagation: PropagationTimes::new()?,

@@ -114,6 +114,7 @@ impl Control {
         let app = Arc::new(App::new(
             store, hub, server_key, push_key, &options, contract,
         )?);
+        app.returning_nodes.expect(&app.store).await?;
         sharing::expect_nodes(&app).await?;
         app.read_gone_nodes().await?;
         let router = wired(router.clone(), &app).layer(Extension(RequestTimes::new()?));
@@ -171,6 +172,7 @@ fn wired(router: Router<Arc<App>>, app: &Arc<App>) -> Router {
         .merge(routes::push::router())
         .merge(routes::check_ins::router())
         .merge(routes::reports::router())
+        .merge(routes::lost_changes::router())
         .merge(routes::meter_reports::router())
         .merge(routes::node_requests::router())
         .merge(routes::backups::router())

@@ -5,6 +5,7 @@ use tessera_domain::backup_call::RestoreScope;
 use tessera_store::{RestoreRow, Store, StoreError, TenantRow, TenantUpdate, Tx, View};
 use tessera_tenancy::{OperationId, TenantId, TenantStatus};
 
+use crate::app::App;
 use crate::error::ApiError;
 use crate::random::random_bytes;
 
@@ -82,6 +83,16 @@ pub(crate) async fn set_status(
         ..tenant.as_update()
     };
     tx.update_tenant(tenant, &update).await.map(drop)
+}
+
+/// Commits, and tells the streams of what was recorded.
+pub(crate) async fn commit(app: &App, tx: Tx) -> Result<(), ApiError> {
+    let recorded = tx.recorded();
+    tx.commit().await?;
+    if let Some(change) = recorded {
+        app.hub.note_commit(change);
+    }
+    Ok(())
 }
 
 /// Until its switch, a tenant is whole under its ordinary id.

@@ -33,6 +33,7 @@ pub(crate) mod invitations;
 pub(crate) mod invoice_files;
 pub(crate) mod invoice_parties;
 pub(crate) mod invoices;
+pub(crate) mod lost_changes;
 pub(crate) mod me;
 pub(crate) mod members;
 pub(crate) mod messages;

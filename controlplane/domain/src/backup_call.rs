@@ -17,6 +17,7 @@ use tessera_tenancy::backup::{BackupNode, BackupRequest, Checksum, ExportedFile}
 use tessera_tenancy::{AttemptId, BackupId, NodeId, TenantId};
 
 use crate::backup::{CredentialPage, CredentialsAfter, SavedTenant, SmallConfig};
+use crate::roster::ClusterOrder;
 
 /// Small tenants of one call. Other changes of the configuration wait while theirs are committed.
 pub const SMALL_TENANTS_MAX: usize = 16;
@@ -25,6 +26,10 @@ pub const SMALL_TENANTS_MAX: usize = 16;
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub enum BackupCall {
+    /// Reads the [`Clusters`](crate::roster::Clusters).
+    Clusters,
+    /// Makes a cluster the one that serves the tenants.
+    AcceptCluster(ClusterOrder),
     /// What the nodes can do for a tenant, which need not exist: [`BackupNodes`].
     Nodes(TenantId),
     /// Forwards a request to a node, and its [`BackupResponse`](tessera_tenancy::backup::BackupResponse) back.
@@ -54,10 +59,14 @@ pub enum BackupCall {
     SetTenant(Attempt, Box<SavedTenant>),
     /// Adds credentials.
     AddCredentials(Attempt, CredentialPage),
+    /// Empties the queues of the next clients, through this node. The answer is where to go on; null at the end.
+    EmptyQueues(Attempt, NodeId, QueueCursor),
     /// Ends the suspension. Until `End`, the tenant is not restored from this backup again.
     Finish(Attempt),
-    /// All tenants of the command are finished. Returns when the nodes know it.
+    /// All tenants of the command are finished, so a cluster that has awaited this serves. Returns when the nodes know the tenants.
     End(BackupId, RestoreScope),
+    /// Tries a login and reads a stored message of a tenant: a [`Trial`].
+    Try(TenantId),
     /// Suspends an ordinary tenant, and deletes the copy of an earlier attempt. The answer is the [`Conversion`].
     BeginConversion(TenantId),
     /// The copy is complete: gives the tenant its id, and has the original data erased.
@@ -76,6 +85,34 @@ pub struct Conversion {
     pub to: TenantId,
     /// Names the export of the data. All attempts share it, because the tenant stays suspended between them.
     pub backup: BackupId,
+}
+
+/// A place among the queues of a tenant. By default, their beginning.
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct QueueCursor {
+    /// As a node has named it.
+    pub after: Option<String>,
+}
+
+/// What a node has made of a restored tenant.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Trial {
+    /// The login of a credential that exists only for this.
+    pub login: TrialLogin,
+    /// Whether it has read a retained or queued message.
+    pub has_read_message: bool,
+}
+
+/// The outcome of that login.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "snake_case")]
+pub enum TrialLogin {
+    /// The node has accepted it.
+    Accepted,
+    /// The node has refused it, for this reason.
+    Refused(String),
+    /// The tenant is suspended, or can have no further credential.
+    NotTried,
 }
 
 /// The nodes that have answered.
@@ -109,6 +146,9 @@ pub struct SmallRestore {
     pub node: NodeId,
     /// At most [`SMALL_TENANTS_MAX`].
     pub tenants: Vec<SmallData>,
+    /// The queues of their clients are emptied.
+    #[serde(default)]
+    pub without_queues: bool,
 }
 
 /// The data of a small tenant.

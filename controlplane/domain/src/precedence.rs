@@ -41,6 +41,16 @@ pub fn set(object: &mut TenantObject, precedence: Precedence) {
     }
 }
 
+/// An object as the database stores it.
+pub fn removed_from(mut object: TenantObject) -> TenantObject {
+    if let TenantObject::TokenIssuer(issuer) = &mut object {
+        issuer.precedence = None;
+    } else if let TenantObject::CertificateAuthority(authority) = &mut object {
+        (authority.precedence, authority.key_id) = (None, None);
+    }
+    object
+}
+
 /// What in a change needs [`ClusterLevel::LOGIN_RULES`](tessera_tenancy::ClusterLevel::LOGIN_RULES), in words.
 pub fn needs_login_rules(body: &ChangeBody) -> Option<&'static str> {
     let of_statements = |statements: &Statements| {

@@ -6,7 +6,7 @@ use std::time::Duration;
 use serde::{Deserialize, Serialize};
 use tessera_tenancy::{AcceptedCluster, CheckIn, ClusterId, NodeId, TimelineId};
 
-/// Another cluster is accepted when all nodes of the former one have been silent for this time.
+/// An operator can accept another cluster when all nodes of the former one have been silent for this time.
 pub const REPLACED_AFTER: Duration = Duration::from_secs(10);
 /// After a longer gap between two check-ins of a node, the control plane may have been unreachable for all nodes.
 pub const CHECK_IN_GAP_MAX: Duration = Duration::from_secs(5);
@@ -35,6 +35,8 @@ pub struct Sighting {
     pub cluster: Option<ClusterId>,
     /// How long ago.
     pub silent_for: Duration,
+    /// For how long it had checked in without a gap by then.
+    pub regular_for: Duration,
 }
 
 /// A check-in, with what the database knows at that moment.
@@ -42,8 +44,6 @@ pub struct Sighting {
 pub struct Applicant<'a> {
     /// What the node says.
     pub check_in: &'a CheckIn,
-    /// For how long it has checked in without a gap.
-    pub regular_for: Duration,
     /// The database.
     pub timeline: TimelineId,
     /// All nodes.
@@ -57,6 +57,98 @@ pub struct Decision {
     pub roster: Option<Roster>,
     /// Why the node does not belong, and what to do.
     pub refusal: Option<String>,
+}
+
+/// Which cluster serves the tenants, and which could replace it.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Clusters {
+    /// The database.
+    pub timeline: TimelineId,
+    /// `None`: no node has checked in yet.
+    pub accepted: Option<AcceptedCluster>,
+    /// The clusters of the refused nodes that run.
+    pub waiting: BTreeSet<ClusterId>,
+    /// Whether all accepted nodes are known to be silent.
+    pub is_replaceable: bool,
+}
+
+/// An operator's order that a cluster is the right one.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+pub struct ClusterOrder {
+    /// Which one.
+    pub cluster: ClusterId,
+    /// It serves no device until a further order.
+    pub awaits_restore: bool,
+}
+
+/// Why an order is not carried out.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
+pub enum OrderRefused {
+    /// None of its nodes is refused and runs.
+    #[error(
+        "no running node of the cluster {0} waits to be accepted: see `tessera platform nodes`"
+    )]
+    NotWaiting(ClusterId),
+    /// Two clusters would serve.
+    #[error(
+        "a node of the accepted cluster may still run: all must be silent for {REPLACED_AFTER:?}"
+    )]
+    FormerRuns,
+}
+
+impl Clusters {
+    /// What the roster and the last check-ins say.
+    pub fn of(timeline: TimelineId, roster: Option<&Roster>, sightings: &[Sighting]) -> Self {
+        let belongs = |seen: &&Sighting| {
+            let is_member =
+                |cluster| roster.is_some_and(|roster| roster.includes(seen.node, cluster));
+            seen.cluster.is_none_or(is_member)
+        };
+        let (accepted, mut refused): (Vec<&Sighting>, Vec<&Sighting>) =
+            sightings.iter().partition(belongs);
+        refused.retain(|seen| seen.silent_for < CHECK_IN_GAP_MAX);
+        // Silence proves nothing while no control plane listens. The check-ins of a refused node show that one has.
+        let has_listened = refused
+            .iter()
+            .any(|seen| seen.regular_for >= REPLACED_AFTER);
+        Self {
+            timeline,
+            accepted: roster.map(|roster| roster.accepted),
+            waiting: refused.iter().filter_map(|seen| seen.cluster).collect(),
+            is_replaceable: has_listened
+                && accepted
+                    .iter()
+                    .all(|seen| seen.silent_for >= REPLACED_AFTER),
+        }
+    }
+
+    /// The roster after an order, which may be repeated. With the time as its generation, it also wins over a decision that a
+    /// restored database has forgotten.
+    pub fn carry_out(
+        &self,
+        order: ClusterOrder,
+        stored: Option<Roster>,
+        now_ms: u64,
+    ) -> Result<Roster, OrderRefused> {
+        let former_generation = self.accepted.map_or(0, |former| former.generation);
+        let accepted = AcceptedCluster {
+            timeline: self.timeline,
+            generation: now_ms.max(former_generation.saturating_add(1)),
+            cluster: order.cluster,
+            awaits_restore: order.awaits_restore,
+        };
+        let is_waiting = self.waiting.contains(&order.cluster);
+        match stored.filter(|roster| roster.accepted.cluster == order.cluster) {
+            Some(roster) if roster.accepted.awaits_restore && !order.awaits_restore => {
+                Ok(Roster { accepted, ..roster })
+            }
+            // The nodes of the accepted cluster wait if a recovery has removed them.
+            _ if is_waiting && self.is_replaceable => Ok(Roster::new(accepted)),
+            _ if is_waiting => Err(OrderRefused::FormerRuns),
+            Some(roster) => Ok(roster),
+            None => Err(OrderRefused::NotWaiting(order.cluster)),
+        }
+    }
 }
 
 impl Roster {
@@ -151,8 +243,9 @@ impl Applicant<'_> {
         }
         accept(Roster::new(AcceptedCluster {
             timeline: self.timeline,
-            generation: roster.map_or(1, |former| former.accepted.generation.saturating_add(1)),
+            generation: 1,
             cluster,
+            awaits_restore: false,
         }))
     }
 
@@ -170,48 +263,30 @@ impl Applicant<'_> {
             .or(stored)
     }
 
-    /// Why the node's cluster cannot take the place of the accepted one now.
+    /// Why the node's cluster is not accepted by itself. Only the first one is.
     fn refusal(&self, roster: Option<&Roster>) -> Option<String> {
-        let rivals = self
-            .sightings
-            .iter()
-            .filter(|seen| self.is_rival(seen, roster));
-        let silent_for = rivals.map(|rival| rival.silent_for).min();
-        // A node with a configuration has served these tenants before any cluster was recorded.
-        if roster.is_none() && (self.check_in.is_configured || silent_for.is_none()) {
-            return None;
-        }
-        // Silence proves nothing while no control plane listens. The node's own check-ins show that one has.
-        if self.regular_for >= REPLACED_AFTER
-            && silent_for.is_none_or(|silent| silent >= REPLACED_AFTER)
-        {
-            return None;
-        }
+        let is_stranger =
+            |seen: &Sighting| seen.cluster.is_none() && !self.check_in.members.contains(&seen.node);
         let own = self.check_in.profile.cluster;
         let fact = match roster.map(|roster| roster.accepted.cluster) {
+            // A node with a configuration has served these tenants before any cluster was recorded.
+            None if self.check_in.is_configured || !self.sightings.iter().any(is_stranger) => {
+                return None;
+            }
+            None => format!(
+                "this node belongs to the cluster {own}, but the control plane knows nodes of another cluster"
+            ),
             Some(accepted) if accepted == own => {
                 format!("this node was removed from the cluster {own}")
             }
             Some(accepted) => format!(
                 "this node belongs to the cluster {own}, but the control plane has accepted the cluster {accepted}"
             ),
-            None => format!(
-                "this node belongs to the cluster {own}, but the control plane knows nodes of another cluster"
-            ),
         };
         Some(format!(
             "{fact}. To join that cluster, empty this node's data folder and start it with --join. \
-             This node takes that cluster's place when no node of it has been live for {} seconds",
-            REPLACED_AFTER.as_secs()
+             If that cluster is lost, run `tessera restore node`, or `tessera platform accept-cluster` to go on with what this node has"
         ))
-    }
-
-    /// Whether a node may serve devices apart from the applicant's cluster.
-    fn is_rival(&self, seen: &Sighting, roster: Option<&Roster>) -> bool {
-        match seen.cluster {
-            Some(cluster) => roster.is_some_and(|roster| roster.includes(seen.node, cluster)),
-            None => !self.check_in.members.contains(&seen.node),
-        }
     }
 }
 

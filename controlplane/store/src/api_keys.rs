@@ -2,7 +2,9 @@
 
 use tessera_domain::api_key::LAST_USE_PRECISION;
 use tessera_domain::{Actor, KeyOwner, KeyTerms, Role, Scopes};
-use tessera_tenancy::{ApiKeyId, KeyId, OrganizationId, SecretDigest, TenantId};
+use tessera_tenancy::{
+    ApiKeyId, ChangeBody, CredentialId, KeyId, OrganizationId, SecretDigest, TenantId, encode_hex,
+};
 use time::OffsetDateTime;
 
 use crate::convert::{digest_bytes, id_bytes, parsed, unsigned};
@@ -247,6 +249,35 @@ impl Tx {
         ))
         .await?;
         Ok(())
+    }
+
+    /// Tells the nodes of a deleted key as if it was a credential. They do nothing with it but give it back to a restored database.
+    /// A key without a tenant has its own id in that place.
+    pub async fn announce_deleted_key(&mut self, key: &ApiKeyRow) -> Result<(), StoreError> {
+        let (id, former) = (CredentialId::from_bytes(*key.id.as_bytes()), None);
+        let removal = ChangeBody::CredentialRemoved { id, former };
+        if let Some(tenant) = key.owner.tenant() {
+            return self.record(tenant, &removal).await.map(drop);
+        }
+        // The view of an organization or the platform has no tenant, and only that of a tenant may record its changes.
+        let view = |tenant: String| {
+            sqlx::query!("select from set_config('tessera.tenant', $1, true)", tenant)
+        };
+        self.run(view(encode_hex(id.as_bytes()))).await?;
+        self.record(TenantId::from_bytes(*id.as_bytes()), &removal)
+            .await?;
+        self.run(view(String::new())).await.map(drop)
+    }
+
+    /// Repeats the deletion of a key. Returns whether it existed. A platform that loses its last key gets one from its key file.
+    pub(crate) async fn delete_key_again(&mut self, id: &[u8; 16]) -> Result<bool, StoreError> {
+        let deleted = sqlx::query_scalar!(
+            r#"with deleted as (delete from api_keys where api_key_id = $1 returning key_id, owner_id),
+                ended as (insert into ended_platform_keys (key_id) select key_id from deleted where owner_id = '' on conflict do nothing)
+            select exists (select from deleted) as "deleted!""#,
+            id
+        );
+        Ok(deleted.fetch_one(&mut *self.sql).await?)
     }
 
     /// Records that a key of the platform is deleted for good: see [`Tx::is_ended_platform_key`].

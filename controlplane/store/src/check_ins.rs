@@ -3,7 +3,9 @@
 use std::collections::BTreeSet;
 use std::time::Duration;
 
-use tessera_domain::roster::{Applicant, CHECK_IN_GAP_MAX, Decision, Roster, Sighting};
+use tessera_domain::roster::{
+    Applicant, CHECK_IN_GAP_MAX, ClusterOrder, Clusters, Decision, OrderRefused, Roster, Sighting,
+};
 use tessera_tenancy::{CheckIn, Incarnation, NodeId, NodeProfile};
 
 use crate::convert::{from_json, parsed, signed, to_json, unsigned};
@@ -49,7 +51,7 @@ impl Store {
     /// Records a check-in, and decides whether its node belongs.
     pub async fn check_in(&self, check_in: &CheckIn) -> Result<CheckedIn, StoreError> {
         let mut tx = self.begin(View::Platform).await?;
-        let (regular_for, former_problem) = tx.save_check_in(check_in).await?;
+        let former_problem = tx.save_check_in(check_in).await?;
         let (former_roster, decision) = match tx.roster().await? {
             // Nearly all check-ins end here, without waiting for each other.
             Some(roster) if roster.confirms(check_in) => {
@@ -62,7 +64,7 @@ impl Store {
                     },
                 )
             }
-            Some(_) | None => tx.decide(check_in, regular_for).await?,
+            Some(_) | None => tx.decide(check_in).await?,
         };
         tx.commit().await?;
         Ok(CheckedIn {
@@ -74,6 +76,41 @@ impl Store {
 }
 
 impl Tx {
+    /// Which cluster serves the tenants, and which could replace it.
+    pub async fn clusters(&mut self) -> Result<Clusters, StoreError> {
+        let (timeline, roster) = (self.config_head().await?.timeline, self.roster().await?);
+        Ok(Clusters::of(
+            timeline,
+            roster.as_ref(),
+            &self.sightings().await?,
+        ))
+    }
+
+    /// Carries out an operator's order. Returns whether it has changed anything.
+    pub async fn accept_cluster(
+        &mut self,
+        order: ClusterOrder,
+        now_ms: u64,
+    ) -> Result<Result<bool, OrderRefused>, StoreError> {
+        let stored = self.lock_roster().await?;
+        let ordered = self
+            .clusters()
+            .await?
+            .carry_out(order, stored.clone(), now_ms);
+        if let Ok(roster) = &ordered {
+            self.set_roster(Some(roster)).await?;
+        }
+        Ok(ordered.map(|roster| Some(roster) != stored))
+    }
+
+    /// Whether the accepted cluster still lacks the data of the one that it has replaced.
+    pub async fn awaits_restore(&mut self) -> Result<bool, StoreError> {
+        Ok(self
+            .roster()
+            .await?
+            .is_some_and(|roster| roster.accepted.awaits_restore))
+    }
+
     /// The nodes that were removed, or belong to another cluster than the accepted one.
     pub async fn gone_nodes(&mut self) -> Result<BTreeSet<NodeId>, StoreError> {
         let Some(roster) = self.roster().await? else {
@@ -125,11 +162,8 @@ impl Tx {
             .collect()
     }
 
-    /// Returns for how long the node has checked in without a gap, and the problem that it named before.
-    async fn save_check_in(
-        &mut self,
-        check_in: &CheckIn,
-    ) -> Result<(Duration, Option<String>), StoreError> {
+    /// Returns the problem that the node named before.
+    async fn save_check_in(&mut self, check_in: &CheckIn) -> Result<Option<String>, StoreError> {
         let row = sqlx::query!(
             r#"with former as (select profile ->> 'problem' as problem from node_check_ins where node_id = $1)
             insert into node_check_ins (node_id, incarnation, profile) values ($1, $2, $3)
@@ -139,8 +173,7 @@ impl Tx {
                 checked_in_at = now(),
                 regular_since = case when node_check_ins.checked_in_at > now() - make_interval(secs => $4)
                     then node_check_ins.regular_since else now() end
-            returning extract(epoch from now() - regular_since)::float8 as "regular_seconds!",
-                (select problem from former) as "former_problem?""#,
+            returning (select problem from former) as "former_problem?""#,
             check_in.node.to_string(),
             signed(check_in.incarnation.0)?,
             to_json(&check_in.profile)?,
@@ -148,22 +181,17 @@ impl Tx {
         )
         .fetch_one(&mut *self.sql)
         .await?;
-        Ok((duration(row.regular_seconds), row.former_problem))
+        Ok(row.former_problem)
     }
 
-    /// Locks the roster, so that control planes decide one after the other. Also returns the roster that it found.
+    /// Also returns the roster that it found.
     async fn decide(
         &mut self,
         check_in: &CheckIn,
-        regular_for: Duration,
     ) -> Result<(Option<Roster>, Decision), StoreError> {
-        let stored = sqlx::query_scalar!("select roster from cluster_roster for update")
-            .fetch_one(&mut *self.sql)
-            .await?;
-        let stored: Option<Roster> = stored.map(|json| from_json(json, "roster")).transpose()?;
+        let stored = self.lock_roster().await?;
         let applicant = Applicant {
             check_in,
-            regular_for,
             timeline: self.config_head().await?.timeline,
             sightings: &self.sightings().await?,
         };
@@ -173,14 +201,23 @@ impl Tx {
             self.delete_nodes(&forgotten).await?;
         }
         if decision.roster != stored {
-            let roster = decision.roster.as_ref().map(to_json).transpose()?;
-            self.run(sqlx::query!(
-                "update cluster_roster set roster = $1",
-                roster
-            ))
-            .await?;
+            self.set_roster(decision.roster.as_ref()).await?;
         }
         Ok((stored, decision))
+    }
+
+    /// Control planes decide one after the other.
+    async fn lock_roster(&mut self) -> Result<Option<Roster>, StoreError> {
+        let stored = sqlx::query_scalar!("select roster from cluster_roster for update")
+            .fetch_one(&mut *self.sql)
+            .await?;
+        stored.map(|json| from_json(json, "roster")).transpose()
+    }
+
+    async fn set_roster(&mut self, roster: Option<&Roster>) -> Result<(), StoreError> {
+        let roster = roster.map(to_json).transpose()?;
+        let statement = sqlx::query!("update cluster_roster set roster = $1", roster);
+        self.run(statement).await.map(drop)
     }
 
     async fn delete_nodes(&mut self, nodes: &[NodeId]) -> Result<(), StoreError> {
@@ -207,11 +244,12 @@ impl Tx {
     async fn sightings(&mut self) -> Result<Vec<Sighting>, StoreError> {
         let rows = sqlx::query!(
             r#"select node_id as "node_id!", cluster as "cluster?",
-                extract(epoch from now() - seen_at)::float8 as "silent_seconds!"
-            from (select distinct on (node_id) node_id, cluster, seen_at from (
-                    select node_id, incarnation, profile ->> 'cluster' as cluster, checked_in_at as seen_at
+                extract(epoch from now() - seen_at)::float8 as "silent_seconds!",
+                extract(epoch from seen_at - regular_since)::float8 as "regular_seconds!"
+            from (select distinct on (node_id) node_id, cluster, seen_at, regular_since from (
+                    select node_id, incarnation, profile ->> 'cluster' as cluster, checked_in_at as seen_at, regular_since
                     from node_check_ins
-                    union all select node_id, incarnation, null, last_seen_at from nodes
+                    union all select node_id, incarnation, null, last_seen_at, last_seen_at from nodes
                 ) as signs order by node_id, incarnation desc, cluster nulls last
             ) as latest order by seen_at desc limit $1"#,
             NODES_MAX
@@ -227,6 +265,7 @@ impl Tx {
                         .map(|id| parsed(&id, "cluster id"))
                         .transpose()?,
                     silent_for: duration(row.silent_seconds),
+                    regular_for: duration(row.regular_seconds),
                 })
             })
             .collect()

@@ -329,7 +329,7 @@ impl Tx {
     }
 
     /// Gives a credential that was changed its next revision, and these labels if there are any.
-    async fn touch_credential(
+    pub(crate) async fn touch_credential(
         &mut self,
         tenant: TenantId,
         id: CredentialId,

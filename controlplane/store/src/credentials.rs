@@ -169,6 +169,16 @@ impl Tx {
         Ok(rows.into_iter().map(|(_, row)| row).collect())
     }
 
+    /// Whether any credential of `tenant` has statements of its own, except those of integrations.
+    pub async fn has_own_policy(&mut self, tenant: TenantId) -> Result<bool, StoreError> {
+        self.prefer_index_scans().await?;
+        let found = sqlx::query_scalar!(
+            r#"select exists (select from credentials where tenant_id = $1 and statements is not null and not integration) as "has!""#,
+            tenant.as_bytes()
+        );
+        Ok(found.fetch_one(&mut *self.sql).await?)
+    }
+
     /// The credentials of `tenant` with these ids, in their order, as far as they exist.
     pub async fn credentials_with_ids(
         &mut self,

@@ -19,11 +19,12 @@ impl Store {
 }
 
 impl Tx {
-    /// The age of the newest backup's oldest data, in seconds. `None`: no backup was noted.
+    /// The age of the newest backup's oldest data, in seconds. Without a backup, that of the oldest tenant. `None`: there is neither.
     pub async fn backup_age(&mut self) -> Result<Option<f64>, StoreError> {
         let age = sqlx::query_scalar!(
-            r#"select greatest(extract(epoch from now() - data_at)::float8, 0) as "age!" from last_backup"#
+            r#"select extract(epoch from now()
+                - coalesce((select data_at from last_backup), (select min(created_at) from tenants)))::float8"#
         );
-        Ok(age.fetch_optional(&mut *self.sql).await?)
+        Ok(age.fetch_one(&mut *self.sql).await?.map(|age| age.max(0.0)))
     }
 }

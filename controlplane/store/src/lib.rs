@@ -90,6 +90,7 @@ pub mod jobs;
 mod last_backup;
 pub mod links;
 pub mod listen;
+mod lost_changes;
 pub mod mail;
 pub mod members;
 mod metering;

@@ -60,6 +60,7 @@ impl Tx {
                 .len() as u64
                 == step
             || self.delete_some_answers(tenant).await? == step
+            || self.delete_some_repeated_changes(tenant).await? == step
         {
             return Ok(false);
         }

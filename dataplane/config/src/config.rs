@@ -12,6 +12,7 @@ use tessera_tenancy::{
 };
 
 use crate::cache::{Cached, CredentialCache, Found};
+use crate::change_log;
 use crate::disk::{Disk, DiskError, RowWrites};
 use crate::draft::{Draft, DraftError, Purpose};
 use crate::history::{AppliedPoint, History};
@@ -211,6 +212,10 @@ impl Config {
         let mut writes = self.draft(&mut writer, draft, changes)?;
         let updates =
             tenant_updates(self.disk(), bank, changes).map_err(|error| writer.fail(error))?;
+        if !self.is_partial() {
+            let logged = change_log::rows_for(self.disk(), bank, changes, position.at);
+            writes.extend(logged.map_err(|error| writer.fail(error))?);
+        }
         writes.push((keys::position(), Some(rows::encode_position(&position))));
         writes.extend(removed(changes).map(|tenant| (keys::provided(tenant), None)));
         self.write(&mut writer, writes)?;

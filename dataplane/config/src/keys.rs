@@ -11,6 +11,7 @@
 //! | provided | nobody's, no bank (0) | tenant (16) | limits and settings of the node's provider |
 //! | issuer keys | nobody's, no bank (0) | tenant (16) · object (16) | address and keys of a token issuer |
 //! | spread | nobody's, no bank (0) | tenant (16) | slug |
+//! | change log | nobody's, no bank (0) | time (8) · revision (8) · change id (16) | for each change: tenant (16) · event (1) · its subject (16) |
 //! | tenant | nobody's | tenant (16) | tenant record |
 //! | slug | nobody's | slug | tenant (16) |
 //! | key id | nobody's | key id (8) | tenant (16) · credential (16) |
@@ -29,9 +30,10 @@
 //! zeros, an id that no tenant has. A variable part stands last, so no key is another's prefix by
 //! accident: all the parts before it are of fixed length.
 
+use tessera_tenancy::lost_changes::AppliedWrite;
 use tessera_tenancy::{
-    CredentialId, CredentialRecord, DeviceUsername, KeyId, ObjectId, Precedence, TenantId,
-    TenantSlug,
+    ChangeId, CredentialId, CredentialRecord, DeviceUsername, KeyId, ObjectId, Precedence,
+    Revision, TenantId, TenantSlug,
 };
 
 use crate::hint::LoginHint;
@@ -93,6 +95,7 @@ pub(crate) enum Kind {
     Spread = 14,
     OrderedHint = 15,
     Certificate = 16,
+    ChangeLog = 17,
 }
 
 /// Stands where a bank would.
@@ -157,6 +160,27 @@ pub(crate) fn issuer_of_keys(key: &[u8]) -> Option<(TenantId, ObjectId)> {
 /// The spread tenants that were ever known and not deleted, as far as their ids begin with `start`. In no bank, as above.
 pub(crate) fn spread(start: &[u8]) -> Vec<u8> {
     [&position()[..], &[NO_BANK, Kind::Spread as u8], start].concat()
+}
+
+/// What the writes of the last weeks have changed, the oldest first. In no bank, as above. Older versions never read it.
+pub(crate) fn change_log() -> Vec<u8> {
+    [&position()[..], &[NO_BANK, Kind::ChangeLog as u8]].concat()
+}
+
+/// `None`: its id does not tell its time.
+pub(crate) fn logged_write(write: AppliedWrite) -> Option<Vec<u8>> {
+    let (time, revision) = (write.change.recorded_at_ms()?, write.revision.0);
+    let order = [time.to_be_bytes(), revision.to_be_bytes()].concat();
+    Some([&change_log()[..], &order, write.change.as_bytes()].concat())
+}
+
+/// The write in such a key.
+pub(crate) fn write_of(key: &[u8]) -> Option<AppliedWrite> {
+    let (rest, change) = key.split_last_chunk()?;
+    Some(AppliedWrite {
+        revision: Revision(u64::from_be_bytes(*rest.last_chunk()?)),
+        change: ChangeId::from_bytes(*change),
+    })
 }
 
 /// Every row of a kind of a tenant's (or of nobody's) in a bank.
@@ -326,6 +350,7 @@ mod tests {
             ),
             (former(ACME, Bank::Left, DEVICE), format!("{aa}0107{cc}")),
             (restores(), format!("{zeros}000d")),
+            (change_log(), format!("{zeros}0011")),
             (erasure(ACME), format!("{zeros}0008{aa}")),
             (spread(ACME.as_bytes()), format!("{zeros}000e{aa}")),
             (provided(ACME), format!("{zeros}000b{aa}")),

@@ -14,6 +14,7 @@
 //! - [`PushRefused`], [`InvalidChange`]: why a push was refused.
 //! - [`Config::erasures`]: deleted tenants whose data the node has still to remove.
 //! - [`Config::outdated_id_of`]: finds a tenant whose conversion a restored database lacks.
+//! - [`Config::logged_changes`]: the changes of the last weeks, for a restored database.
 //! - [`Config::kept_keys`]: the last good keys of token issuers.
 //! - [`LastChange`]: tells whether another node has changes of a tenant that this one lacks.
 //! - [`Config::compare`]: finds the peer with the newest configuration. [`PeerSnapshot`] copies it.
@@ -54,8 +55,8 @@
 //!   Lookups ignore entries of another epoch. So a lookup that runs while a change is applied cannot leave a
 //!   stale entry, neither for a credential nor for a user name that has none. The price: after a change of one
 //!   credential, the next lookups of that tenant read the disk.
-//! - **A snapshot may replace any configuration**, also a newer one: the database decides what the
-//!   configuration is. Only a snapshot without any tenant is refused, since the database's address may be
+//! - **A snapshot may replace a newer configuration**, once the node has offered what the database has lost. One of
+//!   another database, or without any tenant, is refused, since the database's address may be
 //!   wrong; an operator can allow it. Listeners learn that a tenant is unknown, not that it was deleted.
 //! - **Revisions are dense.** A gap means that something was missed, and the stream is refused. What
 //!   is already applied is skipped, so any overlap is harmless.
@@ -70,6 +71,7 @@
 
 mod cache;
 mod catch_up;
+mod change_log;
 mod config;
 mod copy;
 mod copy_source;

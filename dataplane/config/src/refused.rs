@@ -57,13 +57,25 @@ pub enum PushRefused {
     /// A database without any tenant would replace one that has some. It may be the wrong one.
     #[error(
         "the control plane's database has no tenant, but this node serves {tenants}: it keeps what it has \
-         until the database has a tenant, or an operator confirms that it is the right one \
+         until the database is restored, or an operator confirms that it is the right one \
          (`tessera platform allow-empty`)"
     )]
     EmptyDatabase {
         /// Tenants in force.
         tenants: usize,
     },
+    /// The same for a database that is no copy of the one whose configuration is in force.
+    #[error(
+        "the control plane uses another database than the one whose {tenants} tenants this node serves: it keeps what it has \
+         until that one is restored, or an operator confirms that the new one is right (`tessera platform allow-empty`)"
+    )]
+    OtherDatabase {
+        /// Tenants in force.
+        tenants: usize,
+    },
+    /// A snapshot would undo changes that the database has not got back yet.
+    #[error("the control plane's database has lost changes that this node has applied")]
+    LostChanges,
     /// A revision above the largest possible one.
     #[error("revision {found} is above {REVISION_MAX}")]
     RevisionTooLarge {

@@ -121,12 +121,8 @@ impl Staging {
         self.expect_current(&writer)?;
         self.expect_no_orphan(&mut writer)?;
         let replaces = self.replaces_other_history(&config.memory().read());
-        if replaces && self.tenants == 0 && !self.announced.empty_allowed {
-            let tenants = config.tenant_count().map_err(|error| writer.fail(error))?;
-            // The tenants of a partial configuration may all be elsewhere.
-            if tenants > 0 || config.is_partial() {
-                return Err(PushRefused::EmptyDatabase { tenants });
-            }
+        if replaces && !self.announced.empty_allowed {
+            self.expect_right_database(&mut writer)?;
         }
         let former_revision = config.position().1;
         self.switch(&mut writer, replaces)?;
@@ -144,6 +140,23 @@ impl Staging {
         // Dropping `self` looks at the writer.
         drop(writer);
         Ok(())
+    }
+
+    /// A new installation would make the node forget its tenants, and their revocations.
+    fn expect_right_database(&self, writer: &mut Writer) -> Result<(), PushRefused> {
+        let in_force = self.config.memory().read().timeline_in_force();
+        let is_other = in_force != Some(self.position.timeline)
+            && self.announced.origin == Origin::ControlPlane;
+        if self.tenants > 0 && !is_other {
+            return Ok(());
+        }
+        let tenants = (self.config.tenant_count()).map_err(|error| writer.fail(error))?;
+        // The tenants of a partial configuration may all be elsewhere.
+        match (tenants > 0 || self.config.is_partial(), self.tenants) {
+            (false, _) => Ok(()),
+            (true, 0) => Err(PushRefused::EmptyDatabase { tenants }),
+            (true, _) => Err(PushRefused::OtherDatabase { tenants }),
+        }
     }
 
     /// The one write that puts the staged bank in force.

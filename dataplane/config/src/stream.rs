@@ -36,6 +36,7 @@ pub struct PushStream {
     number: u64,
     head: Revision,
     state: State,
+    keeps_lost_changes: bool,
 }
 
 enum State {
@@ -61,7 +62,13 @@ impl PushStream {
             number: 0,
             head: Revision::ZERO,
             state: State::Start,
+            keeps_lost_changes: false,
         }
+    }
+
+    /// Makes it refuse a snapshot that would undo changes, with [`PushRefused::LostChanges`].
+    pub const fn keep_lost_changes(&mut self) {
+        self.keeps_lost_changes = true;
     }
 
     /// Takes one line, without its line feed. Blocks for the disk: when it returns, what the line says is durable
@@ -164,6 +171,11 @@ impl PushStream {
         match state {
             State::Open(timeline) => {
                 let announced = announced(timeline);
+                let is_restored =
+                    announced.other_history && self.config.position().0 == Some(timeline);
+                if is_restored && self.keeps_lost_changes {
+                    return Err(PushRefused::LostChanges);
+                }
                 self.raise_head(announced.revision)?;
                 Staging::begin(&self.config, announced).map(State::Snapshot)
             }

@@ -13,6 +13,8 @@ use tokio::sync::watch;
 
 /// The file in the data folder that holds [`LastResponse`].
 const FILE: &str = "acceptance.json";
+const AWAITS_RESTORE: &str = "this cluster has replaced another one, and serves no device until `tessera restore node` has ended. \
+    To go on without that, run `tessera platform accept-cluster`";
 
 /// Whether this node may serve devices. Each text is for operators.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -25,6 +27,8 @@ pub(crate) enum Verdict {
     Accepted { warning: Option<String> },
     /// It is a member of the accepted cluster, but would refuse every generated secret.
     WrongServerKey(String),
+    /// Its cluster has replaced another one, and does not have that one's data yet.
+    AwaitsRestore,
     /// It is no member of the accepted cluster.
     Refused(String),
 }
@@ -32,7 +36,10 @@ pub(crate) enum Verdict {
 impl Verdict {
     /// Whether the node takes the configuration, sends reports and carries out requests.
     pub(crate) const fn is_member(&self) -> bool {
-        matches!(self, Self::Accepted { .. } | Self::WrongServerKey(_))
+        matches!(
+            self,
+            Self::Accepted { .. } | Self::WrongServerKey(_) | Self::AwaitsRestore
+        )
     }
 
     /// A node that waits for its first configuration opens its ports too, so that its supervisor sees it started. No
@@ -41,12 +48,18 @@ impl Verdict {
         matches!(self, Self::Accepted { .. } | Self::Unanswered(_))
     }
 
+    /// Whether only an operator's command can make the node serve.
+    pub(crate) const fn awaits_operator(&self) -> bool {
+        matches!(self, Self::AwaitsRestore | Self::Refused(_))
+    }
+
     /// Why the node is not ready.
     pub(crate) fn obstacle(&self) -> Option<String> {
         match self {
             Self::Accepted { .. } => None,
             Self::Pending => Some("the node starts".to_owned()),
             Self::Unanswered(why) => Some(format!("no configuration yet: {why}")),
+            Self::AwaitsRestore => Some(AWAITS_RESTORE.to_owned()),
             Self::WrongServerKey(why) | Self::Refused(why) => Some(why.clone()),
         }
     }
@@ -56,6 +69,7 @@ impl Verdict {
         match self {
             Self::Pending | Self::Unanswered(_) => None,
             Self::Accepted { warning } => warning.as_deref(),
+            Self::AwaitsRestore => Some(AWAITS_RESTORE),
             Self::WrongServerKey(why) | Self::Refused(why) => Some(why),
         }
     }
@@ -137,6 +151,12 @@ impl LastResponse {
                 "this node has the wrong server.key: {fingerprints}. Give it the control plane's file, and restart it"
             ));
         }
+        if self
+            .accepted
+            .is_some_and(|accepted| accepted.awaits_restore)
+        {
+            return Verdict::AwaitsRestore;
+        }
         // This is no reason to stop: it happens while a key is replaced, one machine after the other.
         let lacks_key = control_keys.iter().any(|key| !own_keys.contains(key));
         let warning = lacks_key.then(|| {
@@ -167,6 +187,15 @@ impl LastResponse {
         fs::rename(new, path)?;
         File::open(data_dir)?.sync_all()
     }
+}
+
+/// Why the node with this data folder waits for an operator, if the control plane has last told it so. Blocks.
+pub fn awaited_order(data_dir: &Path) -> Option<String> {
+    let stored: LastResponse = serde_json::from_slice(&fs::read(data_dir.join(FILE)).ok()?).ok()?;
+    let awaits_restore = stored.accepted.is_some_and(|one| one.awaits_restore);
+    stored
+        .refusal
+        .or_else(|| awaits_restore.then(|| AWAITS_RESTORE.to_owned()))
 }
 
 pub(crate) fn overlap(keys: &[KeyFingerprint], others: &[KeyFingerprint]) -> bool {

@@ -37,6 +37,7 @@ use tokio::runtime::Handle;
 use tokio::time::Instant;
 use tokio_util::sync::CancellationToken;
 
+pub use self::check::check_backup_data;
 pub(crate) use self::load::add_next_routes;
 
 use check::{Check, Contents};
@@ -163,7 +164,9 @@ impl Backups {
             BackupRequest::ExportSmall => {
                 export_small(&self.parts.stores, tenant, &self.parts.time).await
             }
-            BackupRequest::CheckSmall { file, base64 } => self.check_small(tenant, file, &base64),
+            BackupRequest::CheckSmall { file, base64 } => {
+                Contents::open(decode(&base64)?, tenant, file)?.check_all()
+            }
             BackupRequest::Read { file, offset } => {
                 let base64 = BASE64.encode(self.files.read(tenant, file, offset)?);
                 Ok(BackupResponse::Chunk { base64 })
@@ -206,20 +209,6 @@ impl Backups {
         match is_busy {
             true => Err(BackupError::NotQuiescent),
             false => Ok(BackupResponse::Done),
-        }
-    }
-
-    fn check_small(
-        &self,
-        tenant: TenantId,
-        file: Checksum,
-        base64: &str,
-    ) -> Result<BackupResponse, BackupError> {
-        let mut contents = Contents::open(decode(base64)?, tenant, file)?;
-        loop {
-            if let ControlFlow::Break(response) = contents.check_next()? {
-                return Ok(response);
-            }
         }
     }
 

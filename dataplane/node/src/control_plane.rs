@@ -2,7 +2,7 @@
 //!
 //! There are four protocols, because they promise different things:
 //! - `check_in`: each one stands alone, and its response says whether the node may serve.
-//! - `push`: changes of the configuration arrive in order, and are made durable.
+//! - `push`: changes of the configuration arrive in order, and are made durable. `lost_changes`: a restored database gets them back.
 //! - `reports`: a report is repeated until it is accepted, and counts once. `meter_reports`: the same across restarts of the node.
 //! - `requests`: a request is never repeated, and its response only for a moment.
 //!
@@ -10,6 +10,7 @@
 
 mod check_in;
 mod endpoint;
+mod lost_changes;
 mod meter_reports;
 mod push;
 mod reports;

@@ -11,6 +11,7 @@ use tessera_tenancy::{
 };
 use tracing::debug;
 
+use crate::acceptance::Acceptance;
 use crate::backup::Backups;
 use crate::cluster::OperatorRequests;
 use crate::control_plane::RequestHandler;
@@ -27,6 +28,7 @@ pub(crate) struct Dispatcher {
     /// `None`: the node is alone.
     pub(crate) operator_requests: Option<Arc<OperatorRequests>>,
     pub(crate) backups: Arc<Backups>,
+    pub(crate) acceptance: Acceptance,
     /// `None`: the configuration has all tenants.
     pub(crate) copier: Option<Copier>,
 }
@@ -40,6 +42,12 @@ impl RequestHandler for Dispatcher {
             return NodeResponse::Unavailable;
         }
         match request.kind {
+            // A restore would erase what was acknowledged.
+            NodeRequestKind::Publish(_) | NodeRequestKind::TryLogin { .. }
+                if self.acceptance.verdict().awaits_operator() =>
+            {
+                NodeResponse::Unavailable
+            }
             NodeRequestKind::Cluster { request } => self.handle_cluster_request(request).await,
             NodeRequestKind::Publish(messages) => match request.tenant {
                 Some(tenant) => NodeResponse::Published {
@@ -74,6 +82,7 @@ impl RequestHandler for Dispatcher {
             | NodeRequestKind::SubscribeIntegration(_)
             | NodeRequestKind::Serves
             | NodeRequestKind::KeepsSessions
+            | NodeRequestKind::TryLogin { .. }
             | NodeRequestKind::Diagnosis { .. }
             | NodeRequestKind::Unknown => {
                 self.frontend

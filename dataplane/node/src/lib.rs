@@ -66,6 +66,8 @@ mod tenant_settings;
 mod unused_data;
 mod usage;
 
+pub use acceptance::awaited_order;
+pub use backup::check_backup_data;
 #[cfg(any(test, feature = "fuzzing"))]
 pub use backup::fuzzing;
 pub use cluster::{

@@ -396,6 +396,11 @@ impl Node {
             };
             tasks.spawn_until_stop(catch_up.run(reporter.clone(), failed.clone()));
         }
+        tasks.spawn_until_stop(
+            client
+                .control_plane()
+                .keep_log_complete(self.config.clone()),
+        );
         let pushes = client.run(tasks.stop.clone(), failed.clone());
         let (copier, acceptance) = (self.copier.clone(), self.acceptance.clone());
         let keys = Fingerprints::of(options);
@@ -519,6 +524,7 @@ impl Node {
             publisher: Arc::clone(publisher),
             operator_requests,
             backups,
+            acceptance: self.acceptance.clone(),
             copier: self.copier.clone(),
         };
         let poller = RequestPoller {

@@ -82,10 +82,13 @@ pub struct Utilization {
 pub struct AcceptedCluster {
     /// The database.
     pub timeline: TimelineId,
-    /// Counts the clusters that this database has accepted, from 1.
+    /// Higher for each later decision about the cluster.
     pub generation: u64,
     /// The cluster.
     pub cluster: ClusterId,
+    /// It has replaced another one, and serves no device until its restore has ended.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub awaits_restore: bool,
 }
 
 /// The response to a [`CheckIn`]. Later versions may add members.

@@ -91,9 +91,19 @@ hex_id! {
     TimelineId, "a timeline"
 }
 hex_id! {
-    /// Names one committed change: random, and never given to another. Two databases that have the same
+    /// Names one committed change, and is never given to another. Two databases that have the same
     /// one at a revision have the same history up to there.
     ChangeId, "a change id"
+}
+
+impl ChangeId {
+    /// When the database recorded the change, in Unix milliseconds. The id is a UUID of version 7. `None`: it is from a release
+    /// up to 0.5.0, whose ids were only random.
+    pub fn recorded_at_ms(self) -> Option<u64> {
+        let [a, b, c, d, e, f, version, _, variant, ..] = self.0;
+        (version >> 4 == 7 && variant >> 6 == 0b10)
+            .then(|| u64::from_be_bytes([0, 0, a, b, c, d, e, f]))
+    }
 }
 
 /// A place in the history of changes.

@@ -11,7 +11,7 @@
 //! - [`object`]: what else a tenant has: shared policies, token issuers, certificate authorities, webhooks, bans.
 //! - [`integration`]: the reserved names, the policy and the stamps of an integration.
 //! - [`login`]: the ways to log in besides generated secrets, as they are stored.
-//! - [`history`]: revisions, and how one history of changes is distinguished from another.
+//! - [`history`]: revisions, and how one history of changes is distinguished from another. [`lost_changes`]: those that a restored database lacks.
 //! - [`change`]: what the control plane pushes and how a frame is signed. `encoded_change`: the same as JSON, divided into frames.
 //! - [`report`]: what nodes report to it, such as their [`findings`]. [`NodeRequest`]: what it asks them to do. [`backup`]: its requests for backups.
 //! - [`diagnosis`]: what it asks them to explain a missing message, to preview a policy, and for traces.
@@ -44,6 +44,7 @@ pub mod ids;
 pub mod integration;
 pub mod limits;
 pub mod login;
+pub mod lost_changes;
 pub mod message;
 pub mod metering;
 pub mod names;

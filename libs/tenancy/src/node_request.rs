@@ -99,6 +99,14 @@ pub enum NodeRequestKind {
     /// Whether the node has a replica of the tenant's sessions, and so of its event log. The responses are those of
     /// [`Self::Serves`].
     KeepsSessions,
+    /// Check a login like that of a device, and open no session. The response is [`NodeResponse::Done`] or
+    /// [`NodeResponse::Refused`].
+    TryLogin {
+        /// The username in CONNECT.
+        username: String,
+        /// The password in CONNECT.
+        password: String,
+    },
     /// Publish messages with all rights in the tenant: [`NodeResponse::Published`].
     Publish(PublishRequest),
     /// Something about retained messages, a queue or the receivers of a topic: [`NodeResponse::Stored`].

@@ -11,6 +11,8 @@ use tessera_sdk::rest::Client;
 use tokio::process::{Child, ChildStdin, Command};
 
 use super::postgres::cluster::Cluster;
+use tessera_node::awaited_order;
+
 use super::process::{Role, signal_child};
 
 /// If a log is larger than this at a start, it is renamed and a new one begins. One old log is kept.
@@ -44,6 +46,8 @@ pub(crate) struct OwnProgram {
     pub(crate) environment: Vec<(&'static str, OsString)>,
     /// The client that asks whether the process is ready.
     pub(crate) probe: Client,
+    /// Only a node has one.
+    pub(crate) data_dir: Option<PathBuf>,
 }
 
 /// A started process.
@@ -78,7 +82,11 @@ impl Program {
     /// Whether the process with this id is ready.
     pub(crate) async fn is_ready(&self, pid: u32) -> bool {
         match &self.kind {
-            Kind::Own(own) => own.probe.is_ready().await.is_ok(),
+            // The command that such a node waits for needs `dev` to run.
+            Kind::Own(own) => {
+                own.probe.is_ready().await.is_ok()
+                    || own.data_dir.as_deref().and_then(awaited_order).is_some()
+            }
             Kind::Postgres(cluster) => cluster.is_ready(pid),
         }
     }

@@ -94,7 +94,9 @@ impl Launch<'_> {
 
     fn any_node(&self, role: Role, mqtt: u16, admin: u16, probe: Client) -> OwnProgram {
         let mut own = self.own("node", probe);
-        own.option("--data-dir", self.folder.path(role.to_string()));
+        let data_dir = self.folder.path(role.to_string());
+        own.option("--data-dir", &data_dir);
+        own.data_dir = Some(data_dir);
         own.option("--push-key-file", &self.keys.push_key_file);
         own.option("--server-key-file", &self.keys.server_key_file);
         own.option("--mqtt-listen", local(mqtt).to_string());
@@ -176,6 +178,7 @@ impl Launch<'_> {
             arguments: vec![command.into()],
             environment: Vec::new(),
             probe,
+            data_dir: None,
         };
         own.flag("--exit-with-parent");
         // A developer's webhooks, targets and identity provider run on this machine.

@@ -205,6 +205,9 @@ impl<'a> Session<'a> {
         }
         self.write_ready_file(&context, &users)?;
         self.print_banner(&context, &users, start_time.elapsed());
+        if let Some(why) = tessera_node::awaited_order(&self.folder.path(Role::Node.to_string())) {
+            say(&format!("warning: no device can connect: {why}"));
+        }
         let mut probes = vec![control];
         for url in self.admin_urls(ports) {
             probes.push(probe(&url)?);
@@ -302,7 +305,13 @@ impl<'a> Session<'a> {
             .build()?;
         let users = ensure_users(platform, &visitor, &self.folder).await?;
         let nodes = self.node_roles().count();
-        let applied = seed::until_applied(platform, revision, nodes).await?;
+        // The control plane does not count the nodes of a cluster that waits for an order.
+        let is_waiting =
+            tessera_node::awaited_order(&self.folder.path(Role::Node.to_string())).is_some();
+        let applied = match is_waiting {
+            true => 0,
+            false => seed::until_applied(platform, revision, nodes).await?,
+        };
         let what = format!("tenants and secrets, applied on {applied} of {nodes} nodes");
         self.step(&what, start_time);
         Ok((context, users))

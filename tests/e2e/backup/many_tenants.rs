@@ -38,13 +38,16 @@ async fn retain(device: &Login, payload: &str) {
         .await;
 }
 
-async fn backup_age(operator: &Operator<'_>) -> Option<f64> {
+/// Without a backup, the age is that of the oldest tenant.
+async fn is_backup_counted(operator: &Operator<'_>) -> bool {
+    let aging = "update tenants set created_at = now() - interval '2 days' where slug = 'demo'";
+    operator.sandbox.database().sql(aging).unwrap();
     let page = text(&operator.sandbox.tessera("platform metrics").await.stdout);
     assert!(page.contains("tessera_control_nodes_live"), "{page}");
     let age = page
         .lines()
         .find_map(|line| line.strip_prefix("tessera_backup_age_seconds"));
-    age.map(|age| age.trim().parse().unwrap())
+    age.unwrap().trim().parse::<f64>().unwrap() < 86_400.0
 }
 
 #[tokio::test]
@@ -75,14 +78,14 @@ async fn small_tenants_share_files_and_an_interrupted_backup_keeps_its_packs() {
     operator
         .is_refused(&backup, "the same command continues it")
         .await;
-    assert_eq!(backup_age(&operator).await, None);
+    assert!(!is_backup_counted(&operator).await);
     retain(&first, "after its pack").await;
     retain(&last, "saved").await;
     let taken = operator.run(&backup).await;
     assert_eq!(taken.as_array().unwrap().len(), TENANTS + 2);
     let puts = ["pack-000000.jsonl", "pack-000001.jsonl", "tenant.json"];
     assert_eq!(puts.map(|name| s3.count(&format!("PUT {name}"))), [1, 2, 1]);
-    assert!(backup_age(&operator).await.is_some_and(|age| age > 0.0));
+    assert!(is_backup_counted(&operator).await);
 
     retain(&last, "after the backup").await;
     operator.run(&format!("tenant suspend {}", slugs[1])).await;
@@ -140,9 +143,8 @@ async fn a_damaged_line_of_a_pack_changes_nothing_and_spoils_no_other_tenant() {
     let operator = operator(&sandbox, backups.path());
     operator.run("tenant create acme").await;
     let acme = operator.run(BACKUP_TENANT).await[0]["id"].clone();
-    assert_eq!(
-        backup_age(&operator).await,
-        None,
+    assert!(
+        !is_backup_counted(&operator).await,
         "it counts only backups of all tenants"
     );
     operator.run(BACKUP_NODE).await;

@@ -15,6 +15,7 @@ pub(super) const BACKUP: &str =
     "backup all --to /var/backups/tessera/nightly --keep 7 --recipient age1…";
 pub(super) const CHECK: &str =
     "backup check --from /var/backups/tessera/nightly --newest --identity backup.key";
+pub(super) const RESTORE_KEYS: &str = "restore keys --from /var/backups/tessera/nightly --newest --identity backup.key --to /etc/tessera";
 pub(super) const RESTORE_DATABASE: &str =
     "restore database --from /var/backups/tessera/nightly --newest --identity backup.key";
 pub(super) const RESTORE_NODE: &str =
@@ -36,7 +37,14 @@ async fn an_encrypted_backup_outlives_failed_ones_and_brings_a_lost_installation
         backups.path(),
         "age-keygen -o other.key; age-keygen -o backup.key; age-keygen -y backup.key",
     );
-    let with_database = |line: &str| format!("{line} --database-url {}", database.url());
+    let keys = sandbox.data().join("keys");
+    let with_database = |line: &str| {
+        format!(
+            "{line} --database-url {} --keys-dir {}",
+            database.url(),
+            keys.display()
+        )
+    };
     let backup = with_database(
         &BACKUP
             .replace("--keep 7", "--keep 1")
@@ -49,13 +57,19 @@ async fn an_encrypted_backup_outlives_failed_ones_and_brings_a_lost_installation
 
     operator.run(&backup).await;
     let first = only_backup(&operator);
-    // This role may connect, so pg_dump fails only after the tenants are written.
-    database.sql("create role stranger login").unwrap();
+    // With this role, pg_dump fails only after the tenants are written.
+    database
+        .sql("create role stranger login bypassrls; grant select on config_head to stranger")
+        .unwrap();
     operator
         .is_refused(
             &backup.replace("//tessera@", "//stranger@"),
             "permission denied",
         )
+        .await;
+    let elsewhere = backup.replace(&database.url(), &database.sibling("postgres").url());
+    operator
+        .is_refused(&elsewhere, "does not lead to the present database")
         .await;
     assert_eq!(only_backup(&operator), first);
 
@@ -78,6 +92,14 @@ async fn an_encrypted_backup_outlives_failed_ones_and_brings_a_lost_installation
     operator.is_refused(&restore, "already exists").await;
     fs::remove_dir_all(sandbox.data().join("node")).unwrap();
     database.create_anew().unwrap();
+    // A new machine has made a key of its own.
+    fs::write(keys.join("server.key"), "33".repeat(32)).unwrap();
+    operator
+        .is_refused(&restore, "with `tessera restore keys`")
+        .await;
+    operator
+        .run(&RESTORE_KEYS.replace("/etc/tessera", keys.to_str().unwrap()))
+        .await;
     operator.run(&restore).await;
     let ballast = database.sql("select count(*) from ballast").unwrap();
     assert_eq!(ballast.trim(), "66000");
@@ -100,6 +122,7 @@ async fn the_owner_restores_a_database_to_which_an_administrator_has_added_objec
     let before = database.sql(privileges).unwrap();
     let added = "create extension pg_stat_statements;
         grant select on pg_stat_statements to pg_monitor;
+        create role reports; grant select on tenants to reports;
         create publication everything for all tables;
         create publication few for table tenants;
         alter default privileges in schema public grant select on tables to pg_monitor;
@@ -119,10 +142,12 @@ async fn the_owner_restores_a_database_to_which_an_administrator_has_added_objec
 
     database.create_anew().unwrap();
     let name = database.name();
-    let owner = format!("create role heir login; alter database {name} owner to heir");
+    let owner =
+        format!("drop role reports; create role heir login; alter database {name} owner to heir");
     database.sql(&owner).unwrap();
     let url = url.replace("//tessera@", "//heir@");
-    let restore = format!("restore database --from nightly --newest --database-url {url}");
+    let restore =
+        format!("restore database --from nightly --newest --keys-dir . --database-url {url}");
     let restored = operator.output(&restore).await;
     let said = text(&restored.stderr);
     assert!(restored.status.success(), "{said}");
@@ -130,6 +155,7 @@ async fn the_owner_restores_a_database_to_which_an_administrator_has_added_objec
         "EXTENSION pg_stat_statements",
         "PUBLICATION few",
         "INDEX search",
+        "the missing role reports",
     ] {
         assert!(said.contains(object), "{said}");
     }

@@ -404,6 +404,7 @@ async fn delete(
     let row = found(tx, owner, &id).await?;
     precondition.check(row.revision)?;
     tx.delete_api_key(&row).await?;
+    tx.announce_deleted_key(&row).await?;
     let audit = Audit::of("api-keys", row.id).before(&shape::api_key(row, None));
     Ok(Outcome::gone(tx.config_revision().await?).audited(audit))
 }

@@ -1,10 +1,13 @@
 //! `/internal/v1/backups`: the steps of `tessera backup`, `tessera restore` and `tessera tenant spread`, for administrators of
 //! the platform. They are not part of the API document: only these commands can put them together.
 
+mod clusters;
 mod conversion;
 mod forwarding;
+mod queues;
 mod restore;
 mod small;
+mod trial;
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -56,6 +59,10 @@ async fn take_call(read: Read, request: Request) -> Result<Response, ApiError> {
 
 async fn answer(app: &App, auditor: &Auditor, call: BackupCall) -> Result<Response, ApiError> {
     Ok(match call {
+        BackupCall::Clusters => json(clusters::read(app).await?),
+        BackupCall::AcceptCluster(order) => {
+            clusters::accept(app, auditor, order).await.map(json)?
+        }
         BackupCall::Nodes(tenant) => json(nodes(app, tenant).await?),
         BackupCall::Forward(tenant, node, request) => {
             check_request(app, tenant, node, &request).await?;
@@ -97,7 +104,14 @@ async fn answer(app: &App, auditor: &Auditor, call: BackupCall) -> Result<Respon
             .await
             .map(json)?,
         BackupCall::Finish(attempt) => restore::finish(app, auditor, attempt).await.map(json)?,
-        BackupCall::End(backup, scope) => restore::end(app, backup, scope).await.map(json)?,
+        BackupCall::EmptyQueues(attempt, node, from) => {
+            restore::check_load(app, attempt.tenant, node, attempt.id).await?;
+            json(queues::empty_some(app, (attempt.tenant, node), from).await?)
+        }
+        BackupCall::End(backup, scope) => {
+            restore::end(app, auditor, backup, scope).await.map(json)?
+        }
+        BackupCall::Try(tenant) => json(trial::run(app, tenant).await?),
         BackupCall::BeginConversion(tenant) => json(conversion::begin(app, auditor, tenant).await?),
         BackupCall::Switch(wanted) => conversion::switch(app, wanted).await.map(json)?,
         BackupCall::MoveCredentials(tenant) => {
@@ -134,6 +148,7 @@ async fn check_request(
         }
         BackupRequest::LoadNew { .. } => conversion::check_load(app, tenant).await,
         BackupRequest::Export { .. } | BackupRequest::ExportForConversion { .. } => {
+            clusters::refuse_until_restored(app).await?;
             expect_whole(app, tenant).await
         }
         BackupRequest::Write { base64, .. } if base64.len() > CHUNK_BYTES_MAX.div_ceil(3) * 4 => {

@@ -97,6 +97,7 @@ async fn take_report(
     request: Request,
 ) -> Result<StatusCode, ApiError> {
     let report: ConfigReport = read_from_node(&app, request, REPORT_LEN_MAX).await?;
+    app.returning_nodes.note(&app.store, &report).await;
     app.hub.take_report(report);
     app.propagation.take_from(&app.hub);
     Ok(StatusCode::NO_CONTENT)

@@ -343,7 +343,7 @@ async fn put_tenant_organization(
 }
 
 /// The nodes that are to report that they removed the data of a tenant.
-fn expected_nodes(app: &App) -> Vec<NodeId> {
+pub(super) fn expected_nodes(app: &App) -> Vec<NodeId> {
     let views = app.hub.nodes().into_iter();
     views
         .filter(|view| view.last_seen_at.elapsed() < EXPECTED_FOR)

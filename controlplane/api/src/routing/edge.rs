@@ -53,6 +53,9 @@ pub(crate) async fn edge(
         .chars()
         .take(INSTANCE_LEN_MAX)
         .collect();
+    if path.starts_with("/v1/") || path == BACKUPS_PATH {
+        app.returning_nodes.wait().await;
+    }
     let started = Instant::now();
     let operation = app
         .contract

@@ -184,7 +184,7 @@ impl PlatformFigures {
         let help = "nodes that this control plane has heard from in the last ten seconds";
         gauge("tessera_control_nodes_live", help, live as f64)?;
         if let Some(age) = self.backup_age {
-            let help = "the age of the oldest data in the newest finished backup of all nodes";
+            let help = "the age of the oldest data in the newest finished backup of all nodes, or else of the oldest tenant";
             gauge("tessera_backup_age_seconds", help, age)?;
         }
         let help = "the time since the end of the oldest month whose invoices are not closed";

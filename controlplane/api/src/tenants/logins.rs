@@ -74,10 +74,10 @@ impl PolicyChoice {
     }
 }
 
-/// Whether a tenant has a policy: a shared one, or that of a token issuer, a certificate authority or a login webhook.
+/// Whether a tenant has a policy: a shared one, or that of a credential, a token issuer, a certificate authority or a login webhook.
 pub(crate) async fn has_policy(tx: &mut Tx, tenant: TenantId) -> Result<bool, StoreError> {
     let all = tx.all_objects(tenant).await?;
-    Ok(all.iter().any(|row| is_or_has_policy(&row.object)))
+    Ok(all.iter().any(|row| is_or_has_policy(&row.object)) || tx.has_own_policy(tenant).await?)
 }
 
 pub(crate) fn is_or_has_policy(object: &TenantObject) -> bool {

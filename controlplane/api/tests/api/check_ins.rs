@@ -6,9 +6,12 @@ use futures_util::future::join_all;
 use reqwest::Method;
 use serde_json::{Value, json};
 use sqlx::AssertSqlSafe;
+use tessera_domain::backup_call::BackupCall;
+use tessera_domain::roster::ClusterOrder;
 use tessera_store::{StoreError, View};
 use tessera_tenancy::{
-    CheckIn, CheckInResponse, ClusterId, ClusterLevel, Incarnation, NodeId, NodeProfile, ServerKey,
+    BackupId, CheckIn, CheckInResponse, ClusterId, ClusterLevel, Incarnation, NodeId, NodeProfile,
+    ServerKey,
 };
 
 use crate::clients::be_live;
@@ -82,7 +85,8 @@ async fn listed(rig: &Rig, node: u64) -> Value {
 }
 
 #[tokio::test]
-async fn a_second_cluster_is_refused_until_the_first_is_lost_and_then_the_first_is() {
+async fn a_second_cluster_is_refused_until_an_order_replaces_the_lost_first_and_then_the_first_is()
+{
     let rig = Rig::start().await;
     let (first, mut second) = (check_in(1, &[1]), check_in(2, &[2]));
     let response = send(&rig, &first).await;
@@ -125,10 +129,28 @@ async fn a_second_cluster_is_refused_until_the_first_is_lost_and_then_the_first_
     set_ages(&rig, 1, 30, 60).await;
     set_ages(&rig, 2, 30, 60).await;
     assert!(send(&rig, &second).await.refusal.is_some());
+    let order = ClusterOrder {
+        cluster: second.profile.cluster,
+        awaits_restore: true,
+    };
+    let call = |call| rig.post("/internal/v1/backups", &json!(call));
+    set_ages(&rig, 2, -60, -60).await;
+    call(BackupCall::AcceptCluster(order))
+        .refused(422, "validation_failed")
+        .await;
     assert_eq!(state().await, "running");
 
     set_ages(&rig, 2, -60, 60).await;
-    assert_eq!(send(&rig, &second).await.refusal, None);
+    assert!(
+        send(&rig, &second).await.refusal.is_some(),
+        "time alone decides nothing"
+    );
+    set_ages(&rig, 2, -60, 60).await;
+    call(BackupCall::AcceptCluster(order)).expect(200).await;
+    let response = send(&rig, &second).await;
+    assert!(response.refusal.is_none() && response.accepted.unwrap().awaits_restore);
+    let save = BackupCall::SaveSmall(BackupId::from_bytes([1; 16]), NodeId(2), Vec::new());
+    call(save).refused(409, "restore_in_progress").await;
     assert_eq!(state().await, "finished");
     assert!(send(&rig, &first).await.refusal.is_some());
     assert_eq!(listed(&rig, 1).await["gone"], true);

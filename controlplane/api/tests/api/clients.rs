@@ -227,6 +227,7 @@ pub(crate) fn answer_from(
             } => return NodeResponse::Absent,
             NodeRequestKind::Client { .. }
             | NodeRequestKind::Serves
+            | NodeRequestKind::TryLogin { .. }
             | NodeRequestKind::KeepsSessions => return NodeResponse::Done,
             NodeRequestKind::Cluster { .. } => return NodeResponse::Absent,
             NodeRequestKind::Events { .. }

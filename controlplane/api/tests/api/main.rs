@@ -45,6 +45,7 @@ mod issuers;
 mod jobs;
 mod logical_replication;
 mod logins;
+mod lost_changes;
 mod mail;
 #[path = "../../../../tests/servers/mailbox.rs"]
 mod mailbox;

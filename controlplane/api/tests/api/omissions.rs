@@ -326,6 +326,24 @@ async fn the_own_policy_of_an_issuer_counts_as_a_policy_of_its_tenant_also_in_an
 }
 
 #[tokio::test]
+async fn the_own_policy_of_a_credential_counts_as_a_policy_of_its_tenant_only() {
+    let rig = Rig::start().await;
+    let path = format!("{TENANT}/credentials");
+    for (slug, status) in [("acme", 422), ("other", 201)] {
+        rig.tenant(slug).await;
+        if slug == "acme" {
+            rig.post(&path, &json!({"username": "a", "policy": rules()}))
+                .expect(201)
+                .await;
+        }
+        let path = path.replace("acme", slug);
+        rig.post(&path, &json!({"username": "b"}))
+            .expect(status)
+            .await;
+    }
+}
+
+#[tokio::test]
 async fn only_an_explicit_order_removes_what_limits_an_issuer() {
     let rig = Rig::start().await;
     rig.tenant("acme").await;

@@ -37,19 +37,13 @@ fn seen(node: u64, cluster: Option<ClusterId>, silent_seconds: u64) -> Sighting 
         node: NodeId(node),
         cluster,
         silent_for: Duration::from_secs(silent_seconds),
+        regular_for: Duration::from_secs(600),
     }
 }
 
-fn decide(
-    stored: Option<&Roster>,
-    check_in: &CheckIn,
-    regular_seconds: u64,
-    sightings: &[Sighting],
-) -> Decision {
-    let regular_for = Duration::from_secs(regular_seconds);
+fn decide(stored: Option<&Roster>, check_in: &CheckIn, sightings: &[Sighting]) -> Decision {
     Applicant {
         check_in,
-        regular_for,
         timeline: TIMELINE,
         sightings,
     }
@@ -63,11 +57,25 @@ fn accepted(decision: Decision) -> Roster {
 
 /// Has the members 1, 2 and 3.
 fn first_roster() -> Roster {
-    accepted(decide(None, &check_in(FIRST, &[1, 2, 3]), 0, &[]))
+    accepted(decide(None, &check_in(FIRST, &[1, 2, 3]), &[]))
+}
+
+fn order(
+    roster: &Roster,
+    cluster: ClusterId,
+    awaits_restore: bool,
+    sightings: &[Sighting],
+) -> Result<Roster, OrderRefused> {
+    let order = ClusterOrder {
+        cluster,
+        awaits_restore,
+    };
+    Clusters::of(TIMELINE, Some(roster), sightings).carry_out(order, Some(roster.clone()), 0)
 }
 
 #[test]
-fn a_second_cluster_is_accepted_only_after_the_first_was_silent_while_a_control_plane_listened() {
+fn a_second_cluster_is_accepted_only_by_an_order_after_the_first_was_silent_while_a_control_plane_listened()
+ {
     let (roster, second) = (first_roster(), check_in(SECOND, &[9]));
     for (other, regular_seconds, is_accepted) in [
         (seen(2, Some(FIRST), 9), 600, false),
@@ -77,10 +85,39 @@ fn a_second_cluster_is_accepted_only_after_the_first_was_silent_while_a_control_
         // A third cluster is refused itself, and serves nobody.
         (seen(8, Some(ClusterId::from_bytes([3; 16])), 0), 10, true),
     ] {
-        let sightings = [seen(1, Some(FIRST), 600), seen(9, Some(SECOND), 0), other];
-        let decision = decide(Some(&roster), &second, regular_seconds, &sightings);
-        assert_eq!(decision.refusal.is_none(), is_accepted, "{other:?}");
-        assert_eq!(decision.roster.as_ref() != Some(&roster), is_accepted);
+        let applicant = Sighting {
+            regular_for: Duration::from_secs(regular_seconds),
+            ..seen(9, Some(SECOND), 0)
+        };
+        let sightings = [seen(1, Some(FIRST), 600), applicant, other];
+        let decision = decide(Some(&roster), &second, &sightings);
+        assert!(decision.refusal.is_some());
+        assert_eq!(decision.roster.as_ref(), Some(&roster));
+        let ordered = order(&roster, SECOND, false, &sightings);
+        assert_eq!(ordered.is_ok(), is_accepted, "{other:?}");
+    }
+    let stopped = [seen(1, Some(FIRST), 600), seen(9, Some(SECOND), 600)];
+    assert_eq!(
+        order(&roster, SECOND, false, &stopped),
+        Err(OrderRefused::NotWaiting(SECOND))
+    );
+}
+
+#[test]
+fn a_cluster_awaits_its_restore_until_a_further_order_and_never_again_after_that() {
+    let sightings = [seen(1, Some(FIRST), 600), seen(9, Some(SECOND), 0)];
+    let mut roster = first_roster();
+    for (awaits_restore, expected) in [
+        (true, (2, true)),
+        (true, (2, true)),
+        (false, (3, false)),
+        (true, (3, false)),
+    ] {
+        roster = order(&roster, SECOND, awaits_restore, &sightings).unwrap();
+        assert_eq!(
+            (roster.accepted.generation, roster.accepted.awaits_restore),
+            expected
+        );
     }
 }
 
@@ -88,27 +125,24 @@ fn a_second_cluster_is_accepted_only_after_the_first_was_silent_while_a_control_
 fn nodes_that_do_not_check_in_keep_a_new_cluster_out_but_not_their_own() {
     let former_version = [seen(1, None, 0), seen(2, None, 0)];
     assert!(
-        decide(None, &check_in(SECOND, &[9]), 600, &former_version)
+        decide(None, &check_in(SECOND, &[9]), &former_version)
             .refusal
             .is_some()
     );
-    accepted(decide(
-        None,
-        &check_in(FIRST, &[3, 1, 2]),
-        0,
-        &former_version,
-    ));
+    accepted(decide(None, &check_in(FIRST, &[3, 1, 2]), &former_version));
     let upgraded = CheckIn {
         is_configured: true,
         ..check_in(FIRST, &[1])
     };
-    accepted(decide(None, &upgraded, 0, &former_version));
+    accepted(decide(None, &upgraded, &former_version));
 }
 
 #[test]
 fn a_restored_database_learns_the_later_cluster_from_any_node() {
     let restored = first_roster();
-    let later = accepted(decide(Some(&restored), &check_in(SECOND, &[9]), 10, &[])).accepted;
+    let later = order(&restored, SECOND, true, &[seen(9, Some(SECOND), 0)])
+        .unwrap()
+        .accepted;
     for stored in [Some(&restored), None] {
         for (cluster, node) in [(SECOND, 9), (FIRST, 1)] {
             let told = CheckIn {
@@ -116,7 +150,7 @@ fn a_restored_database_learns_the_later_cluster_from_any_node() {
                 is_configured: true,
                 ..check_in(cluster, &[node])
             };
-            let decision = decide(stored, &told, 0, &[seen(1, Some(FIRST), 0)]);
+            let decision = decide(stored, &told, &[seen(1, Some(FIRST), 0)]);
             assert_eq!(decision.roster.unwrap().accepted, later);
             assert_eq!(decision.refusal.is_none(), cluster == SECOND);
         }
@@ -127,25 +161,26 @@ fn a_restored_database_learns_the_later_cluster_from_any_node() {
         ..check_in(SECOND, &[9])
     };
     assert_eq!(
-        decide(Some(&restored), &of_another_database, 0, &[]).roster,
+        decide(Some(&restored), &of_another_database, &[]).roster,
         Some(restored)
     );
 }
 
 #[test]
-fn nodes_that_a_recovery_has_removed_are_refused_while_the_survivor_is_live() {
+fn nodes_that_a_recovery_has_removed_are_refused_until_an_order() {
     let survivor = CheckIn {
         removed: ids(&[2, 3]),
         ..check_in(FIRST, &[1])
     };
-    let roster = accepted(decide(Some(&first_roster()), &survivor, 0, &[]));
+    let roster = accepted(decide(Some(&first_roster()), &survivor, &[]));
     let unaware = check_in(FIRST, &[2, 1, 3]);
     let sightings = |survivor| [seen(1, Some(FIRST), survivor), seen(2, Some(FIRST), 0)];
-    let refusal = decide(Some(&roster), &unaware, 600, &sightings(0))
+    let refusal = decide(Some(&roster), &unaware, &sightings(0))
         .refusal
         .unwrap();
     assert!(refusal.contains("was removed"), "{refusal}");
-    let roster = accepted(decide(Some(&roster), &unaware, 600, &sightings(10)));
+    let roster = order(&roster, FIRST, false, &sightings(10)).unwrap();
+    let roster = accepted(decide(Some(&roster), &unaware, &sightings(10)));
     assert_eq!(roster.gone_nodes(&sightings(10)), ids(&[]));
 }
 
@@ -175,8 +210,8 @@ fn a_node_is_gone_if_it_was_removed_or_is_no_member() {
         removed: ids(&[3]),
         ..check_in(FIRST, &[1, 2])
     };
-    let roster = accepted(decide(Some(&first_roster()), &news, 0, &[]));
-    let roster = accepted(decide(Some(&roster), &check_in(FIRST, &[2, 1, 3]), 0, &[]));
+    let roster = accepted(decide(Some(&first_roster()), &news, &[]));
+    let roster = accepted(decide(Some(&roster), &check_in(FIRST, &[2, 1, 3]), &[]));
     let gone = |last_check_in| {
         let others = [
             seen(2, None, 600),

@@ -1,5 +1,8 @@
 //! Handles the requests of the control plane about a tenant's clients.
 
+use std::net::Ipv4Addr;
+
+use tessera_login::{Attempt, Peer};
 use tessera_mqtt::ClientId;
 use tessera_tenancy::integration::owner_of;
 use tessera_tenancy::stored::StoredRequest;
@@ -51,6 +54,9 @@ impl Frontend {
             NodeRequestKind::Serves if self.serves(tenant) => Ok(NodeResponse::Done),
             NodeRequestKind::KeepsSessions if self.keeps_sessions(tenant) => Ok(NodeResponse::Done),
             NodeRequestKind::Serves | NodeRequestKind::KeepsSessions => Ok(NodeResponse::Absent),
+            NodeRequestKind::TryLogin { username, password } => {
+                Ok(self.try_login(&username, &password).await)
+            }
             NodeRequestKind::Stored { request } => {
                 let response = self.handle_stored_request(tenant, request).await?;
                 Ok(NodeResponse::Stored { response })
@@ -91,9 +97,31 @@ impl Frontend {
                     request: StoredRequest::DropQueued { .. } | StoredRequest::Receivers { .. }
                 }
         );
-        matches!(kind, NodeRequestKind::Diagnosis { .. })
-            || self.state.lists_stored_data(tenant)
+        matches!(
+            kind,
+            NodeRequestKind::Diagnosis { .. } | NodeRequestKind::TryLogin { .. }
+        ) || self.state.lists_stored_data(tenant)
             || (is_about_connections && self.state.can_use_stores(tenant))
+    }
+
+    async fn try_login(&self, username: &str, password: &str) -> NodeResponse {
+        let peer = Peer {
+            address: (Ipv4Addr::LOCALHOST, 0).into(),
+            details: None,
+        };
+        let attempt = Attempt {
+            peer: &peer,
+            username: Some(username),
+            password: Some(password.as_bytes()),
+            client_id: None,
+            now_seconds: self.state.environment.date_seconds(),
+        };
+        match Box::pin(self.state.login.log_in(&attempt)).await {
+            Ok(_) => NodeResponse::Done,
+            Err(refused) => NodeResponse::Refused {
+                reason: refused.cause.to_string(),
+            },
+        }
     }
 
     /// Whether this node would take a new connection of a tenant.
@@ -173,6 +201,7 @@ fn without_data(kind: &NodeRequestKind) -> NodeResponse {
         | NodeRequestKind::Undelivered
         | NodeRequestKind::SubscribeIntegration(_)
         | NodeRequestKind::Serves
+        | NodeRequestKind::TryLogin { .. }
         | NodeRequestKind::KeepsSessions => NodeResponse::Absent,
         NodeRequestKind::Client { .. }
         | NodeRequestKind::Cluster { .. }

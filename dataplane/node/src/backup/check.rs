@@ -1,5 +1,6 @@
 //! Checks a file that has arrived for a restore: its checksum, and that this version can load all of it.
 
+use std::io::Read;
 use std::ops::ControlFlow;
 
 use tessera_inbox::SessionsCheck;
@@ -27,6 +28,16 @@ pub(super) struct Contents {
     is_undivided: bool,
     /// The partition of the sessions that are being checked.
     partition: Option<Partition>,
+}
+
+/// Checks a tenant's data as a node does before it loads that. Blocks. The error is a text for operators.
+pub fn check_backup_data(
+    data: impl Read + Send + Sync + 'static,
+    tenant: TenantId,
+    file: Checksum,
+) -> Result<(), String> {
+    let checked = Contents::open(Box::new(data), tenant, file).and_then(Contents::check_all);
+    checked.map(drop).map_err(|error| error.to_string())
 }
 
 impl Check {
@@ -74,6 +85,14 @@ impl Contents {
             is_undivided: false,
             partition: None,
         })
+    }
+
+    pub(super) fn check_all(mut self) -> Result<BackupResponse, BackupError> {
+        loop {
+            if let ControlFlow::Break(response) = self.check_next()? {
+                return Ok(response);
+            }
+        }
     }
 
     pub(super) fn check_next(&mut self) -> Result<ControlFlow<BackupResponse>, BackupError> {

@@ -237,6 +237,7 @@ impl CheckInClient {
             },
             known @ (Verdict::Accepted { .. }
             | Verdict::WrongServerKey(_)
+            | Verdict::AwaitsRestore
             | Verdict::Refused(_)) => known,
         }
     }

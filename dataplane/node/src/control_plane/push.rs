@@ -17,6 +17,7 @@ use tokio_util::sync::CancellationToken;
 use tracing::{info, warn};
 
 use super::endpoint::tls_problem;
+use super::lost_changes::LostChangesError;
 use super::pauses_up_to;
 use super::{Attempts, ControlPlane, RequestError, Response, nonce};
 use crate::config_gate::ConfigGate;
@@ -56,6 +57,10 @@ pub(crate) enum PushStreamError {
     LineNotText,
     #[error("push refused: {0}")]
     Refused(#[from] PushRefused),
+    #[error("the database has got back the changes that it had lost")]
+    GivenBack,
+    #[error("the database has lost changes, and cannot get them back: {0}")]
+    NotGivenBack(#[from] LostChangesError),
     #[error("no random bytes: {0}")]
     Random(getrandom::Error),
     #[error("applying was interrupted: {0}")]
@@ -122,15 +127,17 @@ impl PushClient {
     /// Runs until `shutdown`, or until the configuration's disk fails. Then it cancels `failed`, and the
     /// process must end.
     pub(crate) async fn run(mut self, shutdown: CancellationToken, failed: CancellationToken) {
-        let mut pauses = pauses_up_to(RETRY_MAX);
+        let (mut pauses, mut has_given_back) = (pauses_up_to(RETRY_MAX), false);
         loop {
             let before = self.config.history_point();
             let outcome = tokio::select! {
                 () = shutdown.cancelled() => return,
-                outcome = self.follow() => outcome,
+                outcome = self.follow(has_given_back) => outcome,
             };
             let Err(error) = outcome;
-            if self.config.history_point() != before {
+            // This holds for one stream only, because the database may be restored again.
+            has_given_back = matches!(error, PushStreamError::GivenBack);
+            if has_given_back || self.config.history_point() != before {
                 pauses.reset();
             }
             self.note(&error);
@@ -154,6 +161,8 @@ impl PushClient {
         }
         match error {
             PushStreamError::Refused(refused) => self.warn_once(refused.to_string()),
+            PushStreamError::GivenBack => {}
+            PushStreamError::NotGivenBack(_) => self.warn_once(error.to_string()),
             PushStreamError::Status(status) if status.is_client_error() => {
                 self.warn_once(error.to_string());
             }
@@ -176,7 +185,7 @@ impl PushClient {
     }
 
     /// One stream, from its request to its end.
-    async fn follow(&mut self) -> StreamFailure {
+    async fn follow(&mut self, has_given_back: bool) -> StreamFailure {
         let nonce = nonce().map_err(PushStreamError::Random)?;
         // A control plane that does not answer must not keep this node from asking its peers.
         let asked_at = self.config.history_point();
@@ -186,6 +195,9 @@ impl PushClient {
             return Err(PushStreamError::Overtaken);
         }
         let mut stream = PushStream::new(&self.config, self.control_plane.key.clone(), nonce);
+        if !has_given_back && !self.config.is_partial() {
+            stream.keep_lost_changes();
+        }
         let (mut received, mut reader) = spawn_reader(response);
         self.acknowledge().await;
         loop {
@@ -199,6 +211,13 @@ impl PushClient {
             };
             let (back, outcome) = apply_lines(stream, lines).await?;
             stream = back;
+            if outcome == Err(PushRefused::LostChanges) {
+                drop((received, reader));
+                // It keeps its turn, so no peer's configuration replaces what it gives back.
+                let count = self.control_plane.give_back(&self.config).await?;
+                warn!(node = %self.node, count, "the database had lost changes of logins, and has got them back");
+                return Err(PushStreamError::GivenBack);
+            }
             let progress = outcome?;
             self.streams.note_success();
             if progress.same_history && self.config.position().1 >= progress.head {

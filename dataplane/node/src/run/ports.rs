@@ -29,13 +29,25 @@ pub(super) async fn serve_devices(
     tasks: &Tasks,
     on_ready: fn(),
 ) -> Result<Infallible, OpenError> {
-    if let Some(member) = member {
-        member.until_ready().await;
+    let prepared = async {
+        if let Some(member) = member {
+            member.until_ready().await;
+        }
+        if let Some(copier) = copier {
+            copier.copy_large_tenants().await;
+        }
+        acceptance.until(Verdict::opens_ports).await;
+    };
+    // `systemctl start` must return, because the operator's next command is the one that this node waits for.
+    let awaiting_operator = async {
+        acceptance.until(Verdict::awaits_operator).await;
+        on_ready();
+        std::future::pending::<()>().await;
+    };
+    tokio::select! {
+        () = prepared => {}
+        () = awaiting_operator => {}
     }
-    if let Some(copier) = copier {
-        copier.copy_large_tenants().await;
-    }
-    acceptance.until(Verdict::opens_ports).await;
     loop {
         let (ports, close) = (TaskTracker::new(), tasks.stopping.child_token());
         for listener in open_ports(options)? {

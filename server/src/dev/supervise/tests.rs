@@ -26,6 +26,7 @@ fn supervised(script: &str, probe: Client) -> Supervised {
         role: Role::Node,
         log: folder.path().join("node.log"),
         kind: Kind::Own(OwnProgram {
+            data_dir: None,
             executable: PathBuf::from("sh"),
             arguments: vec!["-c".into(), script.into(), folder.path().into()],
             environment: Vec::new(),

@@ -8,7 +8,7 @@ use anyhow::{Context as _, bail};
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD as BASE64;
 use serde::de::DeserializeOwned;
-use tessera_api_types::ClusterMember;
+use tessera_api_types::{ClusterMember, ErrorCode};
 use tessera_domain::backup_call::{BackupCall, BackupNodes};
 use tessera_sdk::rest::{Client, Error};
 use tessera_tenancy::backup::{BackupRequest, BackupResponse, Checksum};
@@ -16,9 +16,9 @@ use tessera_tenancy::{NodeId, TenantId};
 use tokio::time::{Instant, sleep};
 
 /// How long to wait for nodes: longer than an election or a restart takes.
-const PATIENCE: Duration = Duration::from_mins(1);
+pub(super) const PATIENCE: Duration = Duration::from_mins(1);
 /// Pause before asking again.
-const PAUSE: Duration = Duration::from_millis(100);
+pub(super) const PAUSE: Duration = Duration::from_millis(100);
 
 /// Sends the requests of a backup or restore to the control plane, and repeats those that fail for a moment.
 #[derive(Debug)]
@@ -55,6 +55,17 @@ impl Calls {
 
     pub(super) async fn call<T: DeserializeOwned>(&self, call: BackupCall) -> Result<T, Error> {
         self.client.backup_call(&call).await
+    }
+
+    /// `None`: the control plane is of the former release, and does not know the call.
+    pub(super) async fn call_if_known<T: DeserializeOwned>(
+        &self,
+        call: BackupCall,
+    ) -> Result<Option<T>, Error> {
+        match self.call(call).await {
+            Err(error) if error.code() == Some(ErrorCode::MalformedJson) => Ok(None),
+            answer => answer.map(Some),
+        }
     }
 
     /// The members of the cluster, with the removed ones. A node that is alone is none.

@@ -3,7 +3,7 @@
 //! ```text
 //! backup.sha256 ─> backup.json ─> ten_…/tenant.json ─> ten_…/credentials-000000.json, …
 //!                              │                    └> ten_…/data-000000, …
-//!                              └> database-000000, …
+//!                              └> database-000000, …, server.key, push.key
 //! ```
 //! So a backup is finished when `backup.sha256` exists. `begun.json` and `ten_…/progress.json` are only for continuing one.
 //! In form 2, the files of a small tenant may be a line of a [pack](super::folder).
@@ -13,6 +13,7 @@
 
 use std::collections::BTreeSet;
 use std::path::PathBuf;
+use std::time::Duration;
 
 use anyhow::{Context as _, bail, ensure};
 use serde::de::DeserializeOwned;
@@ -20,9 +21,11 @@ use serde::{Deserialize, Serialize};
 use tessera_domain::backup::{ConfigCheck, CredentialPage, SavedTenant};
 use tessera_tenancy::backup::{Checksum, Checksummer, ExportedFile};
 use tessera_tenancy::{BackupId, TenantId, TenantSlug};
+use time::OffsetDateTime;
 
 use super::encryption::{Encryption, encrypted_name};
 use super::folder::{Folder, Pack, PackLine};
+use super::keys::note_missing_keys;
 use super::progress::Progress;
 use super::storage::Storage;
 use crate::output::note;
@@ -55,6 +58,9 @@ pub(super) struct Index {
     /// The OIDs of what administrators have added to Tessera's schema, and that needs an extension or another schema.
     #[serde(default, skip_serializing_if = "BTreeSet::is_empty")]
     pub(super) database_additions: BTreeSet<u32>,
+    /// The key files. Only an encrypted backup has them.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub(super) keys: Vec<StoredFile>,
 }
 
 /// A tenant in the index.
@@ -92,7 +98,7 @@ pub(super) struct StoredFile {
 }
 
 /// What the commands print of a tenant.
-#[derive(Debug, Serialize)]
+#[derive(Debug, Clone, Serialize)]
 pub(super) struct Summary {
     pub(super) id: TenantId,
     pub(super) slug: TenantSlug,
@@ -126,6 +132,7 @@ impl Index {
             dedicated: BTreeSet::new(),
             database: Vec::new(),
             database_additions: BTreeSet::new(),
+            keys: Vec::new(),
         }
     }
 
@@ -139,6 +146,14 @@ impl Index {
         Some(format!(
             "it lacks the damaged or unavailable tenant {first}{others}"
         ))
+    }
+}
+
+impl Summary {
+    /// The moment whose data the backup has.
+    pub(super) fn taken_at(&self) -> OffsetDateTime {
+        let since_1970 = Duration::from_secs(self.data.taken_at_ms / 1_000);
+        OffsetDateTime::UNIX_EPOCH.saturating_add(since_1970.try_into().unwrap_or_default())
     }
 }
 
@@ -185,7 +200,10 @@ impl Backup {
             let (mut reader, mut checked) = (self.reader(), Vec::new());
             for entry in tenants {
                 let (files, folder) = reader.open(entry).await?;
+                #[cfg(not(feature = "server"))]
                 files.check(&folder).await?;
+                #[cfg(feature = "server")]
+                files.check_as_a_node(&folder).await?;
                 checked.push(files.summary());
                 progress.add_tenants(1);
                 progress.add_bytes(files.data.bytes);
@@ -198,6 +216,12 @@ impl Backup {
     /// Checks the tenants and the dump. A backup with a dump stands for the whole installation, so it must lack nothing.
     pub(super) async fn check_whole(&self) -> anyhow::Result<Vec<Summary>> {
         let checked = self.check(&self.index.tenants).await?;
+        for file in &self.index.keys {
+            file.read(&self.folder()).await?;
+        }
+        if self.index.keys.is_empty() {
+            note_missing_keys();
+        }
         if !self.index.database.is_empty() {
             self.check_dump().await?;
             if let Some(lack) = self.index.lack() {
@@ -217,7 +241,7 @@ impl Backup {
             "the backup in {} has no dump of PostgreSQL: only `tessera backup all` makes one",
             self.storage.place
         );
-        let (folder, mut bytes) = (Folder::plain(&self.storage), 0);
+        let (folder, mut bytes) = (self.folder(), 0);
         for part in &self.index.database {
             bytes += part.read(&folder).await?.len();
         }
@@ -225,6 +249,19 @@ impl Backup {
             "the dump of PostgreSQL is undamaged, and has {bytes} bytes"
         ));
         Ok(folder)
+    }
+
+    /// The fingerprints of the control plane's keys at that time. None if it has no tenant.
+    pub(super) async fn server_keys(&self) -> anyhow::Result<Vec<Checksum>> {
+        let Some(entry) = self.index.tenants.first() else {
+            return Ok(Vec::new());
+        };
+        Ok(self.reader().open(entry).await?.0.server_keys)
+    }
+
+    /// Where the files are that belong to no tenant.
+    pub(super) const fn folder(&self) -> Folder<'_> {
+        Folder::plain(&self.storage)
     }
 
     pub(super) const fn reader(&self) -> Reader<'_> {
@@ -259,27 +296,53 @@ impl<'a> Reader<'a> {
 
 impl TenantFiles {
     pub(super) async fn check(&self, folder: &Folder<'_>) -> anyhow::Result<()> {
-        let unusable = || {
-            format!(
-                "the backup of tenant {} cannot be restored",
-                self.tenant.slug
-            )
-        };
-        let mut config = ConfigCheck::default();
-        for file in &self.credential_pages {
-            let page: CredentialPage = file.read_json(folder).await?;
-            config.add(&page).with_context(unusable)?;
-        }
-        config.finish(&self.tenant).with_context(unusable)?;
+        self.check_configuration(folder).await?;
         let data = checksum_of_parts(folder, &self.data_parts)
             .await?
             .checksum();
         ensure!(
             data == self.data.checksum,
             "{}: parts of its data are missing",
-            unusable()
+            self.unusable()
         );
         Ok(())
+    }
+
+    async fn check_configuration(&self, folder: &Folder<'_>) -> anyhow::Result<()> {
+        let mut config = ConfigCheck::default();
+        for file in &self.credential_pages {
+            let page: CredentialPage = file.read_json(folder).await?;
+            config.add(&page).with_context(|| self.unusable())?;
+        }
+        config.finish(&self.tenant).with_context(|| self.unusable())
+    }
+
+    fn unusable(&self) -> String {
+        format!(
+            "the backup of tenant {} cannot be restored",
+            self.tenant.slug
+        )
+    }
+
+    /// A checksum only shows that the data is what was written, not that this version can load it.
+    #[cfg(feature = "server")]
+    async fn check_as_a_node(&self, folder: &Folder<'_>) -> anyhow::Result<()> {
+        use std::io::Write as _;
+        self.check_configuration(folder).await?;
+        let ((data, mut writer), id, file) = (std::io::pipe()?, self.tenant.id, self.data.checksum);
+        let checking =
+            tokio::task::spawn_blocking(move || tessera_node::check_backup_data(data, id, file));
+        for part in &self.data_parts {
+            // A check that has stopped reading says why.
+            if writer.write_all(&part.read(folder).await?).is_err() {
+                break;
+            }
+        }
+        drop(writer);
+        checking
+            .await?
+            .map_err(anyhow::Error::msg)
+            .with_context(|| self.unusable())
     }
 
     pub(super) fn summary(&self) -> Summary {

@@ -1,17 +1,21 @@
 //! Dumps PostgreSQL into a backup, and restores it from there. The dump is cut into parts, and is never in a temporary file.
 
 mod entries;
+mod privileges;
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::ffi::OsStr;
 use std::path::Path;
 
 use anyhow::{Context as _, ensure};
 use percent_encoding::percent_decode_str;
+use tempfile::NamedTempFile;
 use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _};
 use tokio::process::{ChildStdin, ChildStdout};
 use url::Url;
 
 use self::entries::Entries;
+use self::privileges::{APP_ROLE, Privileges};
 use super::contents::{Index, StoredFile};
 use super::folder::Folder;
 use super::program::Program;
@@ -71,6 +75,30 @@ impl DatabaseArgs {
 }
 
 impl Database {
+    /// Refuses another database than that of the control plane, or a copy that lacks its change `revision`.
+    pub(super) async fn expect_history(&self, timeline: &str, revision: u64) -> anyhow::Result<()> {
+        let wrong = "DATABASE_URL does not lead to the present database of the control plane";
+        let head = self
+            .query("select encode(timeline, 'hex'), revision from config_head")
+            .await;
+        let head = head.context(wrong)?;
+        let found = head.trim().split_once('|');
+        let is_present = found.is_some_and(|(its, at)| {
+            its == timeline && at.parse().is_ok_and(|at: u64| at >= revision)
+        });
+        ensure!(is_present, wrong);
+        Ok(())
+    }
+
+    pub(super) async fn expect_empty(&self) -> anyhow::Result<()> {
+        let found = self.query("select to_regclass('_sqlx_migrations')").await?;
+        ensure!(
+            found.trim().is_empty(),
+            "a table of Tessera already exists in the database: stop the control planes, and create an empty one"
+        );
+        Ok(())
+    }
+
     /// Writes a dump in the custom format, and returns its parts.
     pub(super) async fn dump(&self, folder: &mut Folder<'_>) -> anyhow::Result<Vec<StoredFile>> {
         let mut pg_dump = self.client("pg_dump");
@@ -100,13 +128,10 @@ impl Database {
 
     /// The views, indexes, triggers and the like that a restore must leave out. The dump's list of entries does not tell them.
     pub(super) async fn additions(&self) -> anyhow::Result<BTreeSet<u32>> {
-        let mut psql = self.client("psql");
-        let options = ["--no-psqlrc", "--tuples-only", "--command", ADDITIONS];
-        psql.command.args(options);
-        let printed = psql.output_for(&[]).await;
+        let printed = self.query(ADDITIONS).await;
         let printed =
             printed.context("looking for what administrators have added to the database")?;
-        let ids = str::from_utf8(&printed)?.split_whitespace().map(str::parse);
+        let ids = printed.split_whitespace().map(str::parse);
         Ok(ids.collect::<Result<_, _>>()?)
     }
 
@@ -117,25 +142,79 @@ impl Database {
         index: &Index,
     ) -> anyhow::Result<Vec<String>> {
         let parts = &index.database;
-        let list = self.list(folder, parts).await;
+        let list = self.print(folder, parts, &["--list".as_ref()]).await;
         let list = list.context("listing the dump of PostgreSQL")?;
-        let entries = Entries::of(&list, &index.database_additions)?;
-        let list = tempfile::NamedTempFile::new()
-            .and_then(|list| std::fs::write(&list, &entries.restored).map(|()| list))
-            .context("writing the list of the dump's entries to a temporary file")?;
+        let mut entries = Entries::of(&list, &index.database_additions)?;
+        let privileges = self.privileges(folder, parts, &entries).await?;
+        let list = temporary_file(&entries.restored)?;
         let mut pg_restore = self.client("pg_restore");
         let options = ["--no-owner", "--single-transaction", "--use-list"];
         pg_restore.command.args(options).arg(list.path());
+        // An entry has the privileges of all roles on one object, so they can only be divided as statements.
+        let lacks_roles = !privileges.missing_roles.is_empty();
+        pg_restore
+            .command
+            .args(lacks_roles.then_some("--no-privileges"));
         let talk = async |input: ChildStdin, _: ChildStdout| send(input, folder, parts).await;
         pg_restore.run(talk).await.context(
-            "restoring PostgreSQL, which needs an empty database, the role tessera_app, every other role that had privileges, and every extension that a table uses",
+            "restoring PostgreSQL, which needs an empty database, and every extension that a table uses",
         )?;
+        if lacks_roles {
+            let mut psql = self.client("psql");
+            psql.command.args([
+                "--no-psqlrc",
+                "--quiet",
+                "--single-transaction",
+                "--set=ON_ERROR_STOP=1",
+                "--file=-",
+            ]);
+            let granted = psql.output_for(privileges.script.as_bytes()).await;
+            granted.context("giving the privileges: empty the database before you try again")?;
+        }
+        let roles = privileges.missing_roles.iter();
+        entries
+            .left_out
+            .extend(roles.map(|role| format!("the privileges of the missing role {role}")));
         Ok(entries.left_out)
     }
 
-    async fn list(&self, folder: &Folder<'_>, parts: &[StoredFile]) -> anyhow::Result<String> {
+    async fn privileges(
+        &self,
+        folder: &Folder<'_>,
+        parts: &[StoredFile],
+        entries: &Entries,
+    ) -> anyhow::Result<Privileges> {
+        let roles = self
+            .query("select quote_ident(rolname) from pg_roles")
+            .await?;
+        let roles = BTreeSet::from_iter(roles.lines());
+        ensure!(
+            roles.contains(APP_ROLE),
+            "PostgreSQL has no role {APP_ROLE}: create the roles as for a new installation"
+        );
+        let list = temporary_file(&entries.privileges)?;
+        let options = [
+            "--no-owner".as_ref(),
+            "--file=-".as_ref(),
+            "--use-list".as_ref(),
+            list.path().as_os_str(),
+        ];
+        let script = self.print(folder, parts, &options).await;
+        Ok(Privileges::of(
+            &script.context("reading the privileges in the dump")?,
+            &roles,
+        ))
+    }
+
+    /// What `pg_restore` prints about the dump, without a database.
+    async fn print(
+        &self,
+        folder: &Folder<'_>,
+        parts: &[StoredFile],
+        options: &[&OsStr],
+    ) -> anyhow::Result<String> {
         let mut pg_restore = self.program("pg_restore");
-        pg_restore.command.arg("--list");
+        pg_restore.command.args(options);
         let talk = async |input: ChildStdin, output: ChildStdout| {
             let mut list = Vec::new();
             let read = async {
@@ -153,13 +232,20 @@ impl Database {
     }
 
     async fn server_version(&self) -> anyhow::Result<u32> {
+        major_version(self.query("show server_version").await?.as_bytes())
+    }
+
+    /// A line for each row.
+    async fn query(&self, statement: &str) -> anyhow::Result<String> {
         let mut psql = self.client("psql");
         psql.command.args([
             "--no-psqlrc",
             "--tuples-only",
-            "--command=show server_version",
+            "--no-align",
+            "--command",
+            statement,
         ]);
-        major_version(&psql.output_for(&[]).await?)
+        Ok(String::from_utf8(psql.output_for(&[]).await?)?)
     }
 
     fn client(&self, name: &str) -> Program {
@@ -175,6 +261,11 @@ impl Database {
         program.command.envs(&self.variables);
         program
     }
+}
+
+fn temporary_file(list: &str) -> anyhow::Result<NamedTempFile> {
+    let written = NamedTempFile::new().and_then(|file| std::fs::write(&file, list).map(|()| file));
+    written.context("writing the list of the dump's entries to a temporary file")
 }
 
 async fn send(

@@ -1,31 +1,34 @@
-//! Restores tenants from a backup. All their files are checked before the first one is changed.
+//! Restores tenants from a backup whose files are checked.
 
 use anyhow::{Context as _, ensure};
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD as BASE64;
 use tessera_domain::backup::{CredentialPage, SavedTenant};
 use tessera_domain::backup_call::{
-    Attempt, BackupCall, BackupNodes, Restore, RestoreScope, RestoreTarget, SMALL_TENANTS_MAX,
-    SmallData, SmallRestore,
+    Attempt, BackupCall, BackupNodes, QueueCursor, Restore, RestoreScope, RestoreTarget,
+    SMALL_TENANTS_MAX, SmallData, SmallRestore,
 };
-use tessera_tenancy::backup::{BackupRequest, CHUNK_BYTES_MAX, Checksum};
+use tessera_tenancy::backup::{BackupRequest, CHUNK_BYTES_MAX};
 use tessera_tenancy::{NodeId, TenantId, TenantSlug};
 
 use super::calls::{Calls, holder, lost_file};
 use super::contents::{Backup, Entry, Reader, Summary, TenantFiles};
 use super::dedicated::warn_of_lost_nodes;
 use super::folder::Folder;
+use super::keys;
 use super::progress::Progress;
+use super::trial::try_restored;
 use crate::output::note;
 
 /// What a command restores.
 #[derive(Debug)]
 pub(super) struct RestoreOptions {
     pub(super) scope: RestoreScope,
-    /// Refuse if the installation does not accept the server keys of the backup.
+    /// Refuse if the installation does not accept all server keys of the backup.
     pub(super) needs_server_keys: bool,
     /// Restores a copy with this slug, and leaves the tenant itself alone.
     pub(super) copy: Option<TenantSlug>,
+    pub(super) without_queues: bool,
 }
 
 /// One `tessera restore`.
@@ -43,7 +46,6 @@ pub(super) async fn restore(
     tenants: &[Entry],
     options: RestoreOptions,
 ) -> anyhow::Result<Vec<Summary>> {
-    backup.check(tenants).await?;
     let end = BackupCall::End(backup.index.backup, options.scope);
     let restoring = Restoring {
         calls,
@@ -61,6 +63,7 @@ pub(super) async fn restore(
     );
     calls.call::<()>(end).await?;
     warn_of_lost_nodes(calls, &backup.index.dedicated, &restored).await;
+    try_restored(calls, &restored).await?;
     Ok(restored)
 }
 
@@ -114,6 +117,7 @@ impl Restoring<'_> {
             backup,
             node,
             tenants,
+            without_queues: self.options.without_queues,
         };
         self.calls.call(BackupCall::RestoreSmall(wanted)).await.ok()
     }
@@ -169,7 +173,7 @@ impl Restoring<'_> {
         let choose = |nodes: &BackupNodes| holder(nodes, former_node);
         let (node, nodes) = self.calls.nodes(tenant, choose).await?;
         if self.options.needs_server_keys {
-            check_server_keys(&files.server_keys, &nodes)?;
+            keys::check_all(&files.server_keys, &nodes)?;
         }
         let (through, file) = ((tenant, node), files.data.checksum);
         self.upload(through, files, folder).await?;
@@ -236,6 +240,12 @@ impl Restoring<'_> {
             attempt: attempt.id,
         };
         calls.carry_out((attempt.tenant, node), load).await?;
+        let mut next = self.options.without_queues.then(QueueCursor::default);
+        while let Some(from) = next {
+            next = calls
+                .call(BackupCall::EmptyQueues(attempt, node, from))
+                .await?;
+        }
         Ok(calls.call(BackupCall::Finish(attempt)).await?)
     }
 
@@ -257,27 +267,4 @@ async fn small_data(files: &TenantFiles, folder: &Folder<'_>) -> anyhow::Result<
         file: files.data.checksum,
         base64: BASE64.encode(bytes),
     })
-}
-
-/// A secret is stored as a digest under a server key. Without that key, its device cannot log in.
-fn check_server_keys(needed: &[Checksum], found: &BackupNodes) -> anyhow::Result<()> {
-    let lacks = |accepted: &[Checksum]| needed.iter().any(|key| !accepted.contains(key));
-    let control = lacks(&found.server_keys).then(|| "the control plane".to_owned());
-    let nodes = found
-        .nodes
-        .iter()
-        .filter(|(_, node)| lacks(&node.server_keys));
-    let nodes = nodes.map(|(id, _)| format!("node {id}"));
-    let lacking: Vec<String> = control.into_iter().chain(nodes).collect();
-    ensure!(
-        lacking.is_empty(),
-        "the backup's secrets need a server key that is missing on {}; nothing was changed. Add the lines of the old \
-         installation's server.key to the end of server.key on the control plane and all nodes, and restart them. Or give \
-         --ignore-server-key, and make new secrets",
-        lacking.join(", ")
-    );
-    if found.nodes_missing > 0 {
-        note("warning: some nodes have not answered, so their server keys are not checked");
-    }
-    Ok(())
 }

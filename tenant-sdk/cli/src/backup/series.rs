@@ -8,8 +8,12 @@ use time::format_description::BorrowedFormatItem;
 use time::macros::format_description;
 use time::{Duration, OffsetDateTime, PrimitiveDateTime};
 
+use super::cluster::Origin;
 use super::contents::{BEGUN_FILE, CHECKSUM_FILE};
+use super::encryption::encrypted_name;
+use super::keys::SERVER_KEY;
 use super::storage::Storage;
+use super::take::Begun;
 use crate::output::note;
 
 /// The name of a backup's folder. Such names sort by time.
@@ -33,6 +37,28 @@ enum Stage {
 pub(super) struct Series(pub(super) Storage);
 
 impl Series {
+    /// Refuses a place of another installation. The backup of a new, empty one would become the newest there.
+    pub(super) async fn expect_own(
+        &self,
+        own: Option<Origin>,
+        has_tenants: bool,
+    ) -> anyhow::Result<()> {
+        let mut all = self.newest_first().await?.into_iter();
+        let Some((name, _)) = all.find(|(_, stage)| *stage == Stage::Complete) else {
+            return Ok(());
+        };
+        let is_own = match (self.origin_of(&name).await?, own) {
+            (Some(found), Some(own)) => found.database == own.database,
+            (None, _) | (_, None) => has_tenants,
+        };
+        ensure!(
+            is_own,
+            "no backup was made: {} has the backups of another installation. Restore that one, or choose another place",
+            self.0.place
+        );
+        Ok(())
+    }
+
     /// Makes room by removing abandoned backups, and returns the name for a new one.
     pub(super) async fn begin(&self, now: OffsetDateTime) -> anyhow::Result<String> {
         let limit = (now - ABANDONED_AFTER).format(NAME)?;
@@ -54,11 +80,28 @@ impl Series {
         backup.write_stored(COMPLETE_FILE, Vec::new()).await
     }
 
-    /// Of `own` and those before it, keeps the `keep` newest complete backups, and the `keep` newest finished ones.
-    pub(super) async fn prune(&self, own: &str, keep: u32) -> anyhow::Result<()> {
-        let (mut finished, mut complete) = (0, 0);
+    /// Of `own` and those of its cluster before it, keeps the `keep` newest complete backups, and the `keep` newest finished ones.
+    /// Those of a former cluster may be all that is left of its data, and the newest one with keys may be their only copy.
+    pub(super) async fn prune(
+        &self,
+        own: &str,
+        origin: Option<Origin>,
+        keep: u32,
+    ) -> anyhow::Result<()> {
+        let (mut finished, mut complete, mut others) = (0, 0, Vec::new());
+        let mut has_kept_keys = false;
         for (name, stage) in self.newest_first().await? {
             if name.as_str() > own || stage == Stage::Unfinished {
+                continue;
+            }
+            let found = self.origin_of(&name).await?;
+            // Before its first node, an installation had no data to lose.
+            let without_nodes = origin.map(|origin| Origin {
+                cluster: None,
+                ..origin
+            });
+            if found != origin && found != without_nodes {
+                others.push(name);
                 continue;
             }
             finished += 1;
@@ -68,9 +111,23 @@ impl Series {
             } else {
                 finished
             };
-            if rank > keep {
+            let keeps_keys = !has_kept_keys
+                && self
+                    .0
+                    .below(&name)
+                    .read_stored(&encrypted_name(SERVER_KEY))
+                    .await?
+                    .is_some();
+            has_kept_keys |= keeps_keys;
+            if rank > keep && !keeps_keys {
                 self.remove(&name).await?;
             }
+        }
+        if let Some(newest) = others.first() {
+            note(&format!(
+                "kept {} backups up to {newest}, which are of a former cluster or version: remove them when you no longer need them",
+                others.len()
+            ));
         }
         Ok(())
     }
@@ -103,6 +160,12 @@ impl Series {
         removed.with_context(|| format!("removing {}", backup.place))?;
         note(&format!("removed {}", backup.place));
         Ok(())
+    }
+
+    async fn origin_of(&self, name: &str) -> anyhow::Result<Option<Origin>> {
+        let begun = self.0.below(name).read_stored(BEGUN_FILE).await?;
+        let begun = begun.and_then(|bytes| serde_json::from_slice::<Begun>(&bytes).ok());
+        Ok(begun.and_then(|begun| begun.origin))
     }
 
     async fn newest_first(&self) -> anyhow::Result<Vec<(String, Stage)>> {
@@ -144,7 +207,7 @@ mod tests {
             if stage == Stage::Complete {
                 series.mark_complete(&name).await.unwrap();
             }
-            series.prune(&name, 2).await.unwrap();
+            series.prune(&name, None, 2).await.unwrap();
         }
         let left = series.newest_first().await.unwrap().into_iter().rev();
         left.map(|(_, stage)| format!("{stage:?}").remove(0))
@@ -181,5 +244,20 @@ mod tests {
                 .is_err()
         );
         assert!(temp.path().join("1969-12-24").exists());
+    }
+
+    #[tokio::test]
+    async fn backups_without_keys_do_not_push_out_the_last_one_that_has_them() {
+        let temp = tempfile::tempdir().unwrap();
+        let series = Series(Storage::in_folder(temp.path().to_str().unwrap()).unwrap());
+        run(&series, 1, Stage::Complete).await;
+        let first = series.newest_complete().await.unwrap();
+        first
+            .write_stored("server.key.age", Vec::new())
+            .await
+            .unwrap();
+        for (hour, left) in [(2, "CC"), (3, "CCC"), (4, "CCC")] {
+            assert_eq!(run(&series, hour, Stage::Complete).await, left);
+        }
     }
 }

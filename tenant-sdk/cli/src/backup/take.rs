@@ -6,15 +6,19 @@ mod tenant;
 use std::collections::BTreeMap;
 
 use anyhow::{Context as _, bail, ensure};
+use futures_util::{StreamExt as _, stream};
 use serde::{Deserialize, Serialize};
+use tessera_api_types::ConfigStatus;
 use tessera_domain::backup_call::{BackupCall, SMALL_TENANTS_MAX};
 use tessera_tenancy::{BackupId, NodeId, TenantId};
 
 use super::calls::{Calls, TenantFailure};
+use super::cluster::{Origin, origin_of_backup};
 use super::contents::{BEGUN_FILE, CHECKSUM_FILE, INDEX_FILE, Index, Summary, checksum_line};
 use super::database::Database;
 use super::dedicated::dedicated_tenants;
 use super::folder::{Folder, Pack, TENANTS_PER_PACK};
+use super::keys::{KeyFiles, note_missing_keys};
 use super::progress::Progress;
 use super::storage::Storage;
 use crate::output::note;
@@ -22,7 +26,9 @@ use crate::output::note;
 use tenant::{Taken, Taking, finished_in};
 
 /// Tenants of one backup.
-const TENANTS_MAX: usize = 1_000_000;
+pub(super) const TENANTS_MAX: usize = 1_000_000;
+/// Calls about small tenants that are under way at once, so that the nodes, the control plane and its database all have work.
+const SMALL_CALLS_MAX: usize = 3;
 
 /// What to back up.
 #[derive(Debug)]
@@ -35,8 +41,11 @@ pub(super) enum Source {
 
 /// `begun.json`
 #[derive(Debug, Serialize, Deserialize)]
-struct Begun {
+pub(super) struct Begun {
     backup: BackupId,
+    /// `None`: it is from 0.5.0 or older.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(super) origin: Option<Origin>,
     /// The source, in words.
     of: String,
     /// The public keys to which it is encrypted.
@@ -51,6 +60,14 @@ pub(super) struct Outcome {
     summaries: Vec<Summary>,
 }
 
+/// What only a backup of the whole installation has.
+pub(super) struct Installation<'a> {
+    pub(super) database: &'a Database,
+    /// The newest change when the backup began, which the dump must have.
+    pub(super) head: ConfigStatus,
+    pub(super) keys: Option<KeyFiles>,
+}
+
 /// The finished tenants. They are taken in the order of their ids, so those of a pack follow each other.
 type Finished = BTreeMap<TenantId, Taken>;
 
@@ -58,18 +75,18 @@ type Finished = BTreeMap<TenantId, Taken>;
 pub(super) async fn take(
     calls: &Calls,
     storage: &Storage,
-    source: &Source,
-    database: Option<&Database>,
+    (source, origin): (&Source, Option<Origin>),
+    installation: Option<Installation<'_>>,
 ) -> anyhow::Result<Outcome> {
     let (mut tenants, node, of) = find_tenants(calls, source).await?;
     tenants.sort_unstable();
     let taking = Taking {
         calls,
         storage,
-        backup: begin(storage, of).await?,
+        backup: begin(storage, of, origin).await?,
         node,
         progress: Progress::new("backed up", tenants.len()),
-        can_continue: database.is_none() && storage.encryption.recipients().is_empty(),
+        can_continue: installation.is_none() && storage.encryption.recipients().is_empty(),
     };
     let taken = async {
         let packed = match source {
@@ -93,10 +110,34 @@ pub(super) async fn take(
     index
         .dedicated
         .retain(|id| tenants.binary_search(id).is_ok());
-    if let Some(database) = database {
+    if let Some(Installation {
+        database,
+        head,
+        keys,
+    }) = installation
+    {
+        database
+            .expect_history(&head.timeline, head.revision)
+            .await?;
+        if let Some(keys) = keys {
+            let used = match tenants.first() {
+                Some(tenant) => calls.nodes(*tenant, |_| Some(())).await?.1.server_keys,
+                None => Vec::new(),
+            };
+            match keys.include(&used) {
+                true => index.keys = keys.write(storage).await?,
+                false => {
+                    note("warning: the server.key in --keys-dir is not that of the control plane");
+                }
+            }
+        }
         index.database = database.dump(&mut Folder::plain(storage)).await?;
         index.database_additions = database.additions().await?;
     }
+    ensure!(
+        origin_of_backup(calls).await? == origin,
+        "another cluster or database has taken over during the backup"
+    );
     finish(storage, &index).await?;
     Ok(Outcome { index, summaries })
 }
@@ -120,6 +161,9 @@ impl Outcome {
             "the backup {} in {} is finished",
             self.index.backup, storage.place
         ));
+        if self.index.keys.is_empty() {
+            note_missing_keys();
+        }
         if matches!(source, Source::Node(None)) {
             report(calls, &self.summaries).await;
         }
@@ -135,8 +179,12 @@ async fn pack_small_tenants(taking: &Taking<'_>, tenants: &[TenantId]) -> anyhow
     let missing: Vec<TenantId> = missing.copied().collect();
     for of_pack in missing.chunks(TENANTS_PER_PACK) {
         let mut pack = Pack::new(Pack::name_of(packs));
-        for of_call in of_pack.chunks(SMALL_TENANTS_MAX) {
-            let taken = taking.take_small(of_call, &mut pack).await?;
+        let calls_at_once = of_pack
+            .chunks(SMALL_TENANTS_MAX)
+            .map(|of_call| taking.read_small(of_call));
+        let mut responses = stream::iter(calls_at_once).buffered(SMALL_CALLS_MAX);
+        while let Some(read) = responses.next().await {
+            let taken = taking.pack_small(read, &mut pack).await?;
             taking.progress.add_tenants(taken.len());
             finished.extend(taken.into_iter().map(|one| (one.entry.id, one)));
         }
@@ -255,7 +303,7 @@ async fn expect_live(calls: &Calls, node: NodeId) -> anyhow::Result<()> {
 }
 
 /// The id of a new backup, or of the one that is continued.
-async fn begin(storage: &Storage, of: String) -> anyhow::Result<BackupId> {
+async fn begin(storage: &Storage, of: String, origin: Option<Origin>) -> anyhow::Result<BackupId> {
     let place = &storage.place;
     if storage.read_stored(CHECKSUM_FILE).await?.is_some() {
         bail!("{place} has a finished backup, which is never overwritten: choose another location");
@@ -273,6 +321,10 @@ async fn begin(storage: &Storage, of: String) -> anyhow::Result<BackupId> {
             "{place} has an unfinished backup of {}: choose another location",
             begun.of
         );
+        ensure!(
+            begun.origin.is_none_or(|former| Some(former) == origin),
+            "{place} has an unfinished backup of another cluster: choose another location"
+        );
         note(&format!(
             "continuing the backup {} in {place}",
             begun.backup
@@ -284,6 +336,7 @@ async fn begin(storage: &Storage, of: String) -> anyhow::Result<BackupId> {
     let backup = BackupId::from_bytes(random);
     let begun = serde_json::to_vec(&Begun {
         backup,
+        origin,
         of,
         recipients,
     })?;

@@ -2,11 +2,13 @@
 
 use anyhow::Context as _;
 use tessera_api_types::{ConfigStatus, Me, NodeStatus, ResourceUsage, WhoamiDetails};
+use tessera_tenancy::ClusterId;
 use time::OffsetDateTime;
 use time::format_description::well_known::Rfc3339;
 
 use super::owner::{Identity, note_unmet_requirements};
 use crate::access::ApiArgs;
+use crate::backup::accept_cluster;
 use crate::output::{Format, Table, for_terminal, note, print, print_text, word, yes_or_no};
 use crate::units::{bytes_text, time_text};
 
@@ -39,9 +41,19 @@ enum Action {
         #[arg(long, value_name = "TIME")]
         created_before: String,
     },
-    /// Allow nodes to accept a configuration without tenants.
+    /// Let a new cluster serve as it is, without a restore, in place of a lost one.
     ///
-    /// A node that serves tenants refuses a configuration without any, because the control plane may use the wrong
+    /// Its devices find none of the former sessions and messages. To bring those back, run `tessera restore node` instead.
+    AcceptCluster {
+        /// Its ID, as `tessera platform nodes` shows it. Default: the only one that waits.
+        cluster: Option<ClusterId>,
+        /// Confirm the command.
+        #[arg(long, required = true)]
+        yes: bool,
+    },
+    /// Allow nodes to accept a database without their tenants.
+    ///
+    /// A node that serves tenants refuses an empty database, or that of another installation, because the control plane may use the wrong
     /// database. It keeps its last configuration. Use this command only if the database is the right one: the nodes then
     /// refuse all devices of their tenants. Stored messages and sessions are kept.
     AllowEmpty {
@@ -88,6 +100,13 @@ impl PlatformArgs {
                     );
                     table
                 })
+            }
+            Action::AcceptCluster { cluster, yes: _ } => {
+                let cluster = accept_cluster(client, cluster).await?;
+                note(&format!(
+                    "accepted: the cluster {cluster} serves within seconds"
+                ));
+                Ok(())
             }
             Action::AllowEmpty { yes: _ } => {
                 let head = client.api().allow_empty_config().await;

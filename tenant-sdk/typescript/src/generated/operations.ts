@@ -1963,11 +1963,11 @@ export class Operations {
   }
 
   /**
-   * Lets nodes take the configuration although it has no tenant.
+   * Lets nodes take the configuration although it has none of their tenants.
    *
-   * Nodes that serve tenants refuse a database that has none, and go on with what they have: its address may be
-   * wrong. This says that it is the right one. All tenants are refused then; their data stays. It holds until the
-   * configuration changes.
+   * Nodes that serve tenants refuse an empty database, or that of another installation, and go on with what they
+   * have: its address may be wrong. This says that it is the right one. All tenants are refused then; their data
+   * stays. It holds until the configuration changes.
    *
    * `POST /v1/platform/config-revisions/allow-empty`
    */

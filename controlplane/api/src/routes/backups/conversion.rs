@@ -5,13 +5,12 @@ use tessera_domain::backup_call::Conversion;
 use tessera_store::{ConversionRow, TenantRow, Tx, View};
 use tessera_tenancy::{BackupId, OperationId, TenantId};
 
-use super::restore::commit;
 use crate::app::App;
 use crate::converting;
 use crate::error::ApiError;
 use crate::random::random_bytes;
 use crate::request::audit::Auditor;
-use crate::restoring::refuse_while_restoring;
+use crate::restoring::{commit, refuse_while_restoring};
 use crate::time_limits::WAIT_LIMIT;
 
 pub(super) async fn begin(

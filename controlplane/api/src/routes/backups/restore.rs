@@ -4,19 +4,21 @@ use serde_json::json;
 use tessera_api_types::ErrorCode;
 use tessera_domain::backup::{BadConfig, CredentialPage, SavedTenant, successor_of};
 use tessera_domain::backup_call::{Attempt, Restore, RestoreScope, RestoreTarget};
+use tessera_domain::roster::ClusterOrder;
 use tessera_store::billing::FormerTenant;
 use tessera_store::{
     OrganizationRef, RestoreRow, RestoreStage, TenantNew, TenantRef, TenantRow, Tx, View,
 };
 use tessera_tenancy::{AttemptId, BackupId, NodeId, TenantId, TenantStatus};
 
+use super::clusters;
 use crate::app::App;
 use crate::error::ApiError;
 use crate::integrations::recovery;
 use crate::jobs::subscribing::subscribe_restored;
 use crate::random::random_bytes;
 use crate::request::audit::{Audit, Auditor};
-use crate::restoring::{refuse_while_converting, refuse_while_restoring, set_status};
+use crate::restoring::{commit, refuse_while_converting, refuse_while_restoring, set_status};
 use crate::templates::recovery::{finish_restore, set_saved_tenant};
 use crate::time_limits::WAIT_LIMIT;
 
@@ -213,13 +215,29 @@ pub(super) async fn resume(
     Ok(())
 }
 
-pub(super) async fn end(app: &App, backup: BackupId, scope: RestoreScope) -> Result<(), ApiError> {
+pub(super) async fn end(
+    app: &App,
+    auditor: &Auditor,
+    backup: BackupId,
+    scope: RestoreScope,
+) -> Result<(), ApiError> {
     let mut tx = app.store.begin(View::Platform).await?;
-    let newest = tx.config_head().await?.newest;
+    let (newest, accepted) = (
+        tx.config_head().await?.newest,
+        tx.clusters().await?.accepted,
+    );
     tx.commit().await?;
     app.hub
         .wait_applied(&app.push_source(), newest, WAIT_LIMIT)
         .await;
+    if let Some(accepted) = accepted.filter(|one| one.awaits_restore && scope == RestoreScope::Node)
+    {
+        let order = ClusterOrder {
+            cluster: accepted.cluster,
+            awaits_restore: false,
+        };
+        clusters::accept(app, auditor, order).await?;
+    }
     // Last, because a command that is interrupted before this must find its tenants finished.
     let mut tx = app.store.begin(View::Platform).await?;
     tx.forget_restores(backup, scope).await?;
@@ -348,15 +366,6 @@ async fn open(app: &App, attempt: Attempt) -> Result<(Tx, TenantRow, RestoreRow)
     let row = tx.restore(attempt.tenant).await?;
     let row = row.filter(|row| row.attempt == attempt.id);
     Ok((tx, tenant, row.ok_or_else(replaced)?))
-}
-
-pub(super) async fn commit(app: &App, tx: Tx) -> Result<(), ApiError> {
-    let recorded = tx.recorded();
-    tx.commit().await?;
-    if let Some(change) = recorded {
-        app.hub.note_commit(change);
-    }
-    Ok(())
 }
 
 fn replaced() -> ApiError {

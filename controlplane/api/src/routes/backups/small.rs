@@ -9,7 +9,7 @@ use std::time::Duration;
 use futures_util::future::join_all;
 use tessera_api_types::ErrorCode;
 use tessera_domain::backup_call::{
-    RestoreScope, SMALL_TENANTS_MAX, SmallData, SmallRestore, SmallTenant,
+    QueueCursor, RestoreScope, SMALL_TENANTS_MAX, SmallData, SmallRestore, SmallTenant,
 };
 use tessera_store::{TenantRef, View};
 use tessera_tenancy::backup::{BackupRequest, BackupResponse, SMALL_BYTES_MAX};
@@ -17,9 +17,11 @@ use tessera_tenancy::{AttemptId, BackupId, NodeId, TenantId};
 
 use super::forwarding::forward;
 use super::restore::{self, Command};
+use super::{clusters, queues};
 use crate::app::App;
 use crate::error::ApiError;
 use crate::request::audit::{Audit, Auditor};
+use crate::restoring::commit;
 
 /// How long to wait until the nodes know that the tenants are suspended. A node that is later leaves them to the single steps.
 const SUSPENSION_WAIT: Duration = Duration::from_secs(1);
@@ -32,6 +34,7 @@ pub(super) async fn save(
     tenants: &[TenantId],
 ) -> Result<Vec<SmallTenant>, ApiError> {
     check_count(tenants.len())?;
+    clusters::refuse_until_restored(app).await?;
     let whole = without_unfinished_restores(app, tenants).await?;
     let export = |tenant: &TenantId| forward(app, *tenant, node, BackupRequest::ExportSmall);
     let responses = join_all(whole.iter().map(export)).await;
@@ -79,6 +82,14 @@ pub(super) async fn restore(
         )
     });
     let loaded = carry_out(app, wanted.node, loads).await;
+    if wanted.without_queues {
+        for (tenant, _) in &loaded {
+            let mut next = Some(QueueCursor::default());
+            while let Some(from) = next {
+                next = queues::empty_some(app, (*tenant, wanted.node), from).await?;
+            }
+        }
+    }
     resume(app, auditor, &loaded).await
 }
 
@@ -167,7 +178,7 @@ async fn suspend<'a>(
         suspended.push((data, attempt.id));
     }
     let change = tx.recorded();
-    restore::commit(app, tx).await?;
+    commit(app, tx).await?;
     if let Some(change) = change {
         app.hub
             .wait_applied(&app.push_source(), change, SUSPENSION_WAIT)
@@ -195,7 +206,7 @@ async fn resume(
         tx.set_view(View::Tenant(tenant.id)).await?;
         restore::resume(&mut tx, auditor, tenant, *row).await?;
     }
-    restore::commit(app, tx).await?;
+    commit(app, tx).await?;
     Ok(locked.iter().map(|(tenant, _)| tenant.id).collect())
 }
 

@@ -20,6 +20,8 @@ export const TENANT_OPERATIONS: Operations = {
   put_owner_suspension: ["Suspended", "tenant"],
   delete_owner_suspension: ["Lifted the suspension of", "tenant"],
   put_tenant_organization: ["Changed the owner of", "tenant"],
+  repeat_lost_changes: ["Repeated lost changes of", "configuration"],
+  accept_cluster: ["Accepted", "cluster"],
   apply_template: ["Applied", "template"],
   create_credential: ["Created", "credential"],
   import_credentials: ["Imported", "credentials"],

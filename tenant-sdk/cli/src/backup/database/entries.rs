@@ -15,6 +15,8 @@ const MIGRATIONS: &str = "_sqlx_migrations";
 pub(super) struct Entries {
     /// The lines for `pg_restore --use-list`.
     pub(super) restored: String,
+    /// Those among them that give privileges.
+    pub(super) privileges: String,
     /// The kinds and names of the others.
     pub(super) left_out: Vec<String>,
 }
@@ -53,6 +55,9 @@ impl Entries {
         for entry in &all {
             if entry.is_restored(schema, &created) && !is_added(entry) {
                 entries.restored.extend([entry.line, "\n"]);
+                if entry.kind == "ACL" {
+                    entries.privileges.extend([entry.line, "\n"]);
+                }
             } else if entry.subject().is_none() {
                 let name = entry.name.rsplit_once(' ').unzip().0.unwrap_or(entry.name);
                 entries.left_out.push(format!("{} {name}", entry.kind));

@@ -11,22 +11,27 @@ use crate::backup::contents::{StoredFile, TenantFiles};
 use crate::backup::folder::{Folder, Pack};
 
 impl Taking<'_> {
-    /// Adds those of the tenants to the pack that are small. Whatever hinders that is left to the single steps, which explain it.
-    pub(super) async fn take_small(
+    /// Reads those of the tenants that are small, and the control plane's server keys. Whatever hinders that is left to the single
+    /// steps, which explain it.
+    pub(super) async fn read_small(
         &self,
         tenants: &[TenantId],
-        pack: &mut Pack,
-    ) -> anyhow::Result<Vec<Taken>> {
+    ) -> (Vec<SmallTenant>, Vec<Checksum>) {
         let found = self.calls.node_for_small(tenants, self.node).await;
         let Some((first, (node, server_keys))) = tenants.first().zip(found) else {
-            return Ok(Vec::new());
+            return Default::default();
         };
         let save = BackupCall::SaveSmall(self.backup, node, tenants.to_vec());
         let saving = async { Ok(self.calls.call::<Vec<SmallTenant>>(save).await?) };
-        let saved = self
-            .unless_gone((*first, node), saving)
-            .await
-            .unwrap_or_default();
+        let saved = self.unless_gone((*first, node), saving).await;
+        (saved.unwrap_or_default(), server_keys)
+    }
+
+    pub(super) async fn pack_small(
+        &self,
+        (saved, server_keys): (Vec<SmallTenant>, Vec<Checksum>),
+        pack: &mut Pack,
+    ) -> anyhow::Result<Vec<Taken>> {
         let mut all = Vec::new();
         for tenant in saved {
             let mut folder = Folder::for_pack(self.storage);
