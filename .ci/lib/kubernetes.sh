@@ -48,7 +48,7 @@ start_kubernetes() {
         --conntrack-max-per-core=0 --oom-score-adj=0
     start_dns
     kubectl create namespace mqtt >/dev/null
-    offer_volumes 40
+    offer_volumes 50
     give_addresses_to_load_balancers >"$state/load-balancers.log" 2>&1 &
     wait_until kubectl wait node/machine --for=condition=Ready --timeout=5s
     wait_until kubectl get serviceaccount/default

@@ -4,12 +4,21 @@ imagePullSecrets: []
 # Empty: the default class.
 storageClassName: ""
 
-# Keeps devices away during a recovery: their Services keep their addresses, and lead nowhere. Ephemeral nodes and backups stop,
-# and a pod for restoring runs. No node restarts, and no data changes.
+# For a recovery: a pod for restoring runs, ephemeral nodes stop, and upgrades neither wait nor back up. No node restarts, and no
+# data changes.
 maintenance: false
 # Whether nodes reach the control planes over TLS, with the certificate in integrate.tlsSecret. null: if Helm finds that Secret.
 # Tools that use `helm template` cannot look for it, so set true there. With integrate.enabled, null means true.
 internalTls: null
+
+# What a hook does before each upgrade. If it fails, nothing is changed.
+upgrade:
+  # How long it waits until a node can be stopped safely. Keep it below the --timeout of Helm.
+  waitSeconds: 240
+  # Does not wait. If a node is down, the upgrade then stops a second one, and the cluster with it.
+  force: false
+  # Makes a backup if the image has another release than the nodes, unless backups are off.
+  backup: true
 
 # The names of Secrets that you create.
 secrets:
@@ -115,7 +124,8 @@ integrate:
 
 # A CronJob that backs up the tenants and then PostgreSQL. It has the further volumes of the control plane, as has the pod for restoring.
 backup:
-  enabled: false
+  # Give a place below, or set false to make no backups.
+  enabled: true
   schedule: 30 2 * * *
   timeZone: Etc/UTC
   # How many complete backups are kept.
@@ -125,7 +135,7 @@ backup:
   s3Url: ""
   # A Secret with AWS_ACCESS_KEY_ID, AWS_SECRET_ACCESS_KEY, and AWS_REGION or AWS_ENDPOINT_URL.
   s3Secret: ""
-  # Public keys from age-keygen. Without one, backups are not encrypted.
+  # Public keys from age-keygen. Without one, backups are not encrypted, and lack push.key and server.key.
   recipients: []
   # Replaces secrets.platformKey, and has platform.key too.
   apiKeySecret: ""

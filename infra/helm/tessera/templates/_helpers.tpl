@@ -109,10 +109,7 @@ volumeMounts:
 {{- define "tessera.devicesComponent" -}}
 {{- $ephemeral := .Values.ephemeral }}
 {{- $component := "node" }}
-{{- if .Values.maintenance }}
-  {{- /* No pod has it. */}}
-  {{- $component = "none" }}
-{{- else if and $ephemeral.enabled $ephemeral.serveDevices }}
+{{- if and $ephemeral.enabled $ephemeral.serveDevices }}
   {{- $component = "ephemeral" }}
   {{- $deployment := lookup "apps/v1" "Deployment" .Release.Namespace (print .Release.Name "-ephemeral") }}
   {{- range keys (.Values.listeners | default dict) }}

@@ -1,14 +1,6 @@
 {{- $backup := .Values.backup }}
-{{- if $backup.enabled }}
+{{- if include "tessera.backsUp" . }}
 {{- $labels := include "tessera.labels" (list . "backup") }}
-{{- if eq (empty $backup.volumeClaim) (empty $backup.s3Url) }}
-  {{- fail "set either backup.volumeClaim or backup.s3Url" }}
-{{- end }}
-{{- if lt (int $backup.keep) 1 }}
-  {{- fail "backup.keep must be at least 1" }}
-{{- end }}
-{{- $apiKey := $backup.apiKeySecret | default .Values.secrets.platformKey | required "backups need secrets.platformKey or backup.apiKeySecret" }}
-{{- $place := $backup.s3Url | default "/var/lib/tessera-backup" }}
 apiVersion: batch/v1
 kind: CronJob
 metadata:
@@ -19,10 +11,6 @@ spec:
   schedule: {{ quote $backup.schedule }}
   timeZone: {{ quote $backup.timeZone }}
   concurrencyPolicy: Forbid
-  {{- if .Values.maintenance }}
-  # A backup of empty nodes would become the newest.
-  suspend: true
-  {{- end }}
   jobTemplate:
     spec:
       backoffLimit: 1
@@ -37,43 +25,8 @@ spec:
           containers:
             - name: backup
               {{- include "tessera.container" (list . $backup) | nindent 14 }}
-              args:
-                - backup
-                - all
-                - --api-url=http://{{ .Release.Name }}-control.{{ .Release.Namespace }}.svc:7880
-                - --api-key-file=/etc/tessera/api-key/platform.key
-                - {{ print "--to=" $place | quote }}
-                - --keep={{ int $backup.keep }}
-                {{- range $backup.recipients }}
-                - {{ print "--recipient=" . | quote }}
-                {{- end }}
-                {{- range $backup.options }}
-                - {{ quote . }}
-                {{- end }}
-              env:
-                - name: DATABASE_URL
-                  valueFrom:
-                    secretKeyRef: { name: {{ $backup.databaseSecret | default .Values.secrets.database | quote }}, key: url }
-              {{- if $backup.s3Url }}
-              envFrom:
-                - secretRef: { name: {{ required "set backup.s3Secret" $backup.s3Secret | quote }} }
-              {{- end }}
-              volumeMounts:
-                - { name: api-key, mountPath: /etc/tessera/api-key }
-                {{- if $backup.volumeClaim }}
-                - { name: backups, mountPath: /var/lib/tessera-backup }
-                {{- end }}
-                {{- with .Values.control.extraVolumeMounts }}
-                {{- toYaml . | nindent 16 }}
-                {{- end }}
-          volumes:
-            - { name: api-key, secret: { secretName: {{ quote $apiKey }} } }
-            {{- with $backup.volumeClaim }}
-            - { name: backups, persistentVolumeClaim: { claimName: {{ quote . }} } }
-            {{- end }}
-            {{- with .Values.control.extraVolumes }}
-            {{- toYaml . | nindent 12 }}
-            {{- end }}
+              {{- include "tessera.backupContainer" . | nindent 14 }}
+          volumes: {{- include "tessera.backupVolumes" . | nindent 12 }}
 {{- if .Values.maintenance }}
 {{- $labels := include "tessera.labels" (list . "restore") }}
 ---
@@ -98,21 +51,12 @@ spec:
         - name: restore
           {{- include "tessera.container" (list . $backup) | nindent 10 }}
           {{- include "tessera.waitWhile" "true" | nindent 10 }}
-          env:
-            - { name: BACKUPS, value: {{ quote $place }} }
-            - { name: TESSERA_API_URL, value: "http://{{ .Release.Name }}-control.{{ .Release.Namespace }}.svc:7880" }
-            - name: TESSERA_API_KEY
-              valueFrom:
-                secretKeyRef: { name: {{ quote $apiKey }}, key: platform.key }
-            - name: DATABASE_URL
-              valueFrom:
-                secretKeyRef: { name: {{ $backup.databaseSecret | default .Values.secrets.database | quote }}, key: url }
-          {{- if $backup.s3Url }}
-          envFrom:
-            - secretRef: { name: {{ quote $backup.s3Secret }} }
-          {{- end }}
+          {{- include "tessera.backupEnvironment" . | nindent 10 }}
+            - { name: BACKUPS, value: {{ include "tessera.backupPlace" . | quote }} }
+            - { name: TESSERA_KEYS_DIR, value: /etc/tessera/keys }
           volumeMounts:
             - { name: memory, mountPath: /tmp }
+            - { name: keys, mountPath: /etc/tessera/keys }
             {{- if $backup.volumeClaim }}
             - { name: backups, mountPath: /var/lib/tessera-backup, readOnly: true }
             {{- end }}
@@ -122,6 +66,8 @@ spec:
       volumes:
         # For the private key, which must reach no disk.
         - { name: memory, emptyDir: { medium: Memory } }
+        # A restore compares them with the backup. If they are lost, this pod gets them out of it.
+        - { name: keys, secret: { secretName: {{ quote .Values.secrets.keys }}, optional: true } }
         {{- with $backup.volumeClaim }}
         - { name: backups, persistentVolumeClaim: { claimName: {{ quote . }} } }
         {{- end }}

@@ -32,7 +32,8 @@ metadata:
 spec:
   serviceName: {{ .Release.Name }}-node
   replicas: {{ $set.replicas }}
-  # After all pods were down, the first one cannot become ready alone. Updates still take one pod at a time.
+  # After all pods were down, the first one cannot become ready alone. An update begins with the last pod even if another
+  # is down, so upgrade.yaml looks first.
   podManagementPolicy: Parallel
   minReadySeconds: 10
   selector:
