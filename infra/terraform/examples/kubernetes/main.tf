@@ -1,5 +1,5 @@
 # Two control planes and three nodes in the Kubernetes cluster that KUBE_CONFIG_PATH names.
-# docs/kubernetes.md says which Secrets it needs.
+# docs/kubernetes.md says which Secrets it needs. The claim for backups must exist too.
 
 terraform {
   required_providers {
@@ -14,6 +14,7 @@ module "tessera" {
   image     = "images.example.com/tessera:0.6.0-dev"
   values = {
     secrets = { platformKey = "tessera-platform-key" }
+    backup  = { volumeClaim = "tessera-backups" }
     node    = { storage = "100Gi", options = { device-domain = "mqtt.example.com" } }
   }
 }

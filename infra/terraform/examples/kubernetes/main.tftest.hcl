@@ -7,3 +7,33 @@ run "plans_the_release" {
     error_message = "The address does not name the control plane's Service."
   }
 }
+
+run "asks_for_a_place_for_backups" {
+  command = plan
+
+  module {
+    source = "../../modules/kubernetes"
+  }
+
+  variables {
+    namespace = "mqtt"
+    image     = "tessera"
+    values    = { backup = { keep = 3 } }
+  }
+
+  expect_failures = [var.values]
+}
+
+run "takes_no_for_an_answer" {
+  command = plan
+
+  module {
+    source = "../../modules/kubernetes"
+  }
+
+  variables {
+    namespace = "mqtt"
+    image     = "tessera"
+    values    = { backup = { enabled = false } }
+  }
+}

@@ -6,6 +6,11 @@ variable "init_cluster" {
   default = false
 }
 
+variable "force_upgrade" {
+  type    = bool
+  default = false
+}
+
 locals {
   addresses = { rack-a = "10.0.0.1", rack-b = "10.0.0.2", rack-c = "10.0.0.3" }
 }
@@ -18,6 +23,7 @@ module "cluster" {
   package_file    = "${path.module}/tessera.deb"
   secrets_folder  = "${path.module}/secrets"
   init_cluster    = var.init_cluster
+  force_upgrade   = var.force_upgrade
 
   control_url = "https://api.example.com:7443"
   options     = { control-ca-file = "/etc/tessera/ca.pem", device-domain = "mqtt.example.com" }

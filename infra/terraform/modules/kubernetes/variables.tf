@@ -27,13 +27,22 @@ variable "init_cluster" {
 }
 
 variable "values" {
-  description = "Further values of the chart."
+  description = "Further values of the chart. They must name a place for backups, or say that none are made."
   type        = any
-  default     = {}
+
+  # The chart itself would ask only during the apply.
+  validation {
+    condition = anytrue([
+      try(tostring(var.values.backup.enabled) == "false", false),
+      try(length(var.values.backup.volumeClaim) > 0, false),
+      try(length(var.values.backup.s3Url) > 0, false),
+    ])
+    error_message = "Backups need a place: set backup.volumeClaim or backup.s3Url. To make none, set backup.enabled = false."
+  }
 }
 
 variable "timeout_seconds" {
-  description = "How long to wait for all pods. A new node copies its data first."
+  description = "How long to wait for all pods, and for the backup before an upgrade. A new node copies its data first."
   type        = number
   default     = 1800
 }

@@ -43,6 +43,7 @@ resource "terraform_data" "cluster" {
       SECRETS_FOLDER  = var.secrets_folder
       SSH_CONFIG_FILE = var.ssh_config_file
       INIT_CLUSTER    = var.init_cluster
+      FORCE_UPGRADE   = var.force_upgrade
     }
   }
 }

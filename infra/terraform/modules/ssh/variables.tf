@@ -30,6 +30,12 @@ variable "init_cluster" {
   default     = false
 }
 
+variable "force_upgrade" {
+  description = "Restarts nodes although the cluster is not settled. If a node is down, that stops a second one, and the cluster with it."
+  type        = bool
+  default     = false
+}
+
 variable "control_url" {
   description = "The address of the control plane, or of the load balancer in front of several."
   type        = string
