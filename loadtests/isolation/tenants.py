@@ -81,7 +81,7 @@ class Tenant:
     def create_credential(self, name: str, *statements: Statement) -> Login:
         """A credential that may do what the statements say, or everything if there are none."""
         policy = {"statements": list(statements)} if statements else None
-        made = self.change("POST", "/credentials", {"username": name, "policy": policy})
+        made = self.change("POST", "/credentials", {"username": name, "policy": policy, "everything": not statements})
         return Login(made["mqtt_username"], made["secret"])
 
     def set_policy(self, name: str, *statements: Statement) -> None:

@@ -37,7 +37,7 @@ class Issuer:
         shared = {"kty": "oct", "kid": "shared", "k": encode(self.key)}
         public = {"kty": "RSA", "kid": "public", "n": encode(self.modulus), "e": "AQAB"}
         body = {"issuer": self.name, "keys": {"keys": [shared, public]}, "algorithms": ["HS256", "RS256"]}
-        tenant.change("PUT", "/token-issuers/main", body)
+        tenant.change("PUT", "/token-issuers/main", body | {"everything": True})
 
     def claims(self, **other: object) -> str:
         return json.dumps({"iss": self.name, "sub": DEVICE, "exp": int(time.time()) + 600, **other})

@@ -79,7 +79,10 @@ async fn bans(sandbox: &Sandbox, login: &Login) {
     v311::Client::connect(login, "flooder", true).await;
     run(
         sandbox,
-        &format!("restore tenant demo --from {} --yes", backup.display()),
+        &format!(
+            "restore tenant demo --from {} --configuration --yes",
+            backup.display()
+        ),
     )
     .await;
     assert_eq!(

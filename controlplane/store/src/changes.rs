@@ -24,7 +24,8 @@ pub struct ConfigHeadRow {
     pub newest: HistoryPoint,
     /// The last change of the oldest batch that is kept.
     pub oldest_change: Option<Revision>,
-    /// An operator said that the database is right although it has no tenant.
+    /// An operator said that the database is right, whatever the nodes have. A restore says so too: new nodes may have followed a
+    /// new installation until its database was replaced.
     pub empty_allowed: bool,
 }
 
@@ -111,7 +112,8 @@ impl Tx {
             r#"select timeline, revision,
                 (select change_id from config_changes c where c.revision = h.revision) as change_id,
                 (select min(revision) from config_changes) as oldest,
-                coalesce(empty_allowed_at = revision, false) as "empty_allowed!"
+                coalesce(empty_allowed_at = revision, false)
+                    or exists (select from cluster_roster where roster -> 'accepted' ? 'awaits_restore') as "empty_allowed!"
             from config_head h"#
         )
         .fetch_one(&mut *self.sql)

@@ -99,6 +99,8 @@ impl Tx {
             .carry_out(order, stored.clone(), now_ms);
         if let Ok(roster) = &ordered {
             self.set_roster(Some(roster)).await?;
+            // The cluster may have followed another database so far.
+            self.allow_empty_configuration().await?;
         }
         Ok(ordered.map(|roster| Some(roster) != stored))
     }

@@ -173,10 +173,11 @@ impl Tx {
     pub async fn has_own_policy(&mut self, tenant: TenantId) -> Result<bool, StoreError> {
         self.prefer_index_scans().await?;
         let found = sqlx::query_scalar!(
-            r#"select exists (select from credentials where tenant_id = $1 and statements is not null and not integration) as "has!""#,
-            tenant.as_bytes()
+            "select tenant_id from credentials where tenant_id = $1 and statements is not null and not integration limit $2",
+            tenant.as_bytes(),
+            1_i64
         );
-        Ok(found.fetch_one(&mut *self.sql).await?)
+        Ok(found.fetch_optional(&mut *self.sql).await?.is_some())
     }
 
     /// The credentials of `tenant` with these ids, in their order, as far as they exist.

@@ -9,10 +9,10 @@ use std::time::Duration;
 use tessera_domain::backup::{CredentialPage, Moment, SavedCredential};
 use tessera_domain::{labels, precedence};
 use tessera_tenancy::integration::manager_of;
-use tessera_tenancy::lost_changes::{AppliedWrite, LogEntry, LostChange};
+use tessera_tenancy::lost_changes::{AppliedWrite, LogEntry, LogEvent, LostChange};
 use tessera_tenancy::{
-    Change, ChangeBody, CredentialId, CredentialRecord, EncodedBody, HistoryPoint, ObjectId,
-    Policy, Statements, TenantId, TenantObject, TenantStatus,
+    Action, Change, ChangeBody, CredentialId, CredentialRecord, Effect, EncodedBody, HistoryPoint,
+    ObjectId, Policy, Statement, Statements, TenantId, TenantObject, TenantStatus,
 };
 use time::OffsetDateTime;
 
@@ -20,11 +20,14 @@ use crate::credential_writes::{SecretNew, StoredMessages, WriteCredentialError};
 use crate::credentials::CredentialRow;
 use crate::error::StoreError;
 use crate::objects::CreateObjectError;
-use crate::store::{STEP_ROWS_MAX, Store, Tx};
+use crate::store::{STEP_ROWS_MAX, Store, Tx, View};
 use crate::tenants::{TenantRow, TenantUpdate};
 
 /// Revisions in one page of the history. With the batch before them, their entries fit into a response.
 const HISTORY_REVISIONS: u32 = 2_000;
+
+/// A row has the time at which its transaction began, and a change that at which it was recorded.
+const CREATION_MS: u64 = 10_000;
 
 /// Why a change was not made again.
 #[derive(Debug, thiserror::Error)]
@@ -64,7 +67,11 @@ impl Store {
             let entries = batch.changes.iter().filter_map(entry).collect();
             Some((AppliedWrite { revision, change }, entries))
         });
-        Ok(logged.collect())
+        let mut logged = Vec::from_iter(logged);
+        let mut tx = self.begin(View::Platform).await?;
+        tx.note_creations(&mut logged).await?;
+        tx.commit().await?;
+        Ok(logged)
     }
 
     /// Those of a node's writes that this database does not have. What it has pruned is older than any restore.
@@ -84,6 +91,40 @@ impl Store {
 }
 
 impl Tx {
+    /// A change does not say whether it has created its subject, but the subject's age does.
+    async fn note_creations(
+        &mut self,
+        logged: &mut [(AppliedWrite, Vec<LogEntry>)],
+    ) -> Result<(), StoreError> {
+        let entries = || logged.iter().flat_map(|(_, entries)| entries);
+        let tenants = Vec::from_iter(entries().map(|one| one.tenant.as_bytes().to_vec()));
+        let subjects = Vec::from_iter(entries().map(|one| one.subject.to_vec()));
+        let created = sqlx::query_scalar!(
+            r#"select (extract(epoch from coalesce(
+                (select created_at from credentials c where (c.tenant_id, credential_id) = (asked.tenant_id, subject)),
+                (select created_at from tenant_objects o where (o.tenant_id, object_id) = (asked.tenant_id, subject)))) * 1000)::bigint
+            from unnest($1::bytea[], $2::bytea[]) with ordinality as asked (tenant_id, subject, place) order by place"#,
+            &tenants,
+            &subjects
+        );
+        let mut created = created.fetch_all(&mut *self.sql).await?.into_iter();
+        for (write, entries) in logged {
+            let recorded_ms = write.change.recorded_at_ms().unwrap_or_default();
+            for (entry, created_ms) in entries.iter_mut().zip(&mut created) {
+                if created_ms
+                    .is_some_and(|at| recorded_ms.abs_diff(at.unsigned_abs()) < CREATION_MS)
+                {
+                    if entry.event == LogEvent::CredentialChanged {
+                        entry.event = LogEvent::CredentialCreated;
+                    } else if entry.event == LogEvent::ObjectChanged {
+                        entry.event = LogEvent::ObjectCreated;
+                    }
+                }
+            }
+        }
+        Ok(())
+    }
+
     /// Makes a change of a locked tenant again, except its deletion. Returns whether that has changed anything. One that no longer
     /// fits is logged and left out, or its node could never follow this database.
     pub async fn repeat_lost_change(
@@ -190,7 +231,7 @@ impl Tx {
         Ok(has_changed)
     }
 
-    /// A shared policy that is missing allows nothing, until the change that has named it is repeated.
+    /// A shared policy that is missing lets nobody in, until the change that has named it is repeated.
     async fn known_policy(
         &mut self,
         tenant: TenantId,
@@ -206,7 +247,7 @@ impl Tx {
         );
         Ok(match is_known.fetch_one(&mut *self.sql).await? {
             true => policy.clone(),
-            false => Policy::Statements(Statements::default()),
+            false => Policy::Statements(denying_connect()?),
         })
     }
 
@@ -360,6 +401,15 @@ impl Lost {
     fn wins_over(self, written_at: OffsetDateTime) -> bool {
         written_at < self.at.saturating_add(time::Duration::MILLISECOND)
     }
+}
+
+fn denying_connect() -> Result<Statements, StoreError> {
+    let statement = Statement {
+        effect: Effect::Deny,
+        actions: vec![Action::Connect],
+        topics: Vec::new(),
+    };
+    (vec![statement].try_into()).map_err(|_| StoreError::Corrupt("policy"))
 }
 
 fn saved(id: CredentialId, record: CredentialRecord, at: OffsetDateTime) -> SavedCredential {

@@ -84,6 +84,7 @@ mod issuer_keys;
 mod keys;
 mod last_change;
 mod listener;
+mod lost_changes;
 mod lost_conversions;
 mod memory;
 mod objects;

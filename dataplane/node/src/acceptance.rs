@@ -8,7 +8,7 @@ use std::io::{self, Write as _};
 use std::path::Path;
 
 use serde::{Deserialize, Serialize};
-use tessera_tenancy::{AcceptedCluster, CheckInResponse, KeyFingerprint, NodeId};
+use tessera_tenancy::{AcceptedCluster, CheckInResponse, KeyFingerprint, NodeId, TimelineId};
 use tokio::sync::watch;
 
 /// The file in the data folder that holds [`LastResponse`].
@@ -104,7 +104,10 @@ impl Acceptance {
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub(crate) struct LastResponse {
     node: NodeId,
-    pub(crate) accepted: Option<AcceptedCluster>,
+    accepted: Option<AcceptedCluster>,
+    /// What the database of this node's configuration had said, while the control plane uses another one.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    accepted_before: Option<AcceptedCluster>,
     refusal: Option<String>,
     /// The keys under which the installation keeps its secrets.
     server_keys: Vec<KeyFingerprint>,
@@ -126,11 +129,26 @@ impl LastResponse {
         Self {
             node,
             accepted: response.accepted,
+            accepted_before: None,
             refusal: response.refusal.clone(),
             server_keys: proven
                 .map_or(&response.server_keys, |former| &former.server_keys)
                 .clone(),
         }
+    }
+
+    /// Keeps what the database `own` has said. When that is restored, it may need this to know the node's cluster.
+    pub(crate) fn remembering(mut self, former: Option<&Self>, own: Option<TimelineId>) -> Self {
+        let is_own = |accepted: &AcceptedCluster| Some(accepted.timeline) == own;
+        if !self.accepted.as_ref().is_some_and(is_own) {
+            self.accepted_before = former.and_then(Self::to_repeat).filter(is_own);
+        }
+        self
+    }
+
+    /// What the next check-in says about the accepted cluster.
+    pub(crate) fn to_repeat(&self) -> Option<AcceptedCluster> {
+        self.accepted_before.or(self.accepted)
     }
 
     /// `control_keys` are those of the control plane that has just answered, if one has.

@@ -266,11 +266,12 @@ async fn nodes_are_told_what_becomes_of_the_messages_of_a_deleted_credential() {
 }
 
 /// The tables in which a tenant may have very many rows.
-const LARGE_TABLES: [&str; 4] = [
+const LARGE_TABLES: [&str; 5] = [
     "credentials",
     "credential_secrets",
     "former_credentials",
     "idempotent_answers",
+    "repeated_changes",
 ];
 
 /// Gives the tenant `large` more rows in each of [`LARGE_TABLES`] than two steps delete. Its credentials share a policy.
@@ -289,6 +290,7 @@ async fn fill(rig: &Rig) -> PgConnection {
             from credentials where shared_policy_id is not null;
         insert into former_credentials select tenant_id, decode(md5(username), 'hex'), username, '[]'
             from credentials where shared_policy_id is not null;
+        insert into repeated_changes select tenant_id, credential_id from credentials where shared_policy_id is not null;
         insert into idempotent_answers (api_key_id, lookup, tenant_id, fingerprint, salt, sealed)
             select api_key_id, sha256(credential_id), tenant_id, sha256(''), api_key_id, ''
             from credentials join api_keys using (tenant_id)
@@ -396,7 +398,7 @@ async fn a_purge_takes_bounded_steps_and_what_is_left_reaches_no_node() {
             );
         }
         if !committed(&store, Tx::purge_deleted_tenant).await {
-            assert_eq!(now, [0; 4]);
+            assert_eq!(now, [0; 5]);
             break;
         }
     }

@@ -159,7 +159,7 @@ async fn the_database_lacks_only_the_writes_that_are_not_in_its_history() {
     let history = ask(&rig, &LostChangesRequest::History(None)).await;
     let history: Vec<(AppliedWrite, Vec<LogEntry>)> = serde_json::from_value(history).unwrap();
     let (known, entries) = history.last().unwrap();
-    assert_eq!(entries.len(), 1);
+    assert_eq!(json!(entries)[0]["event"], "credential_created");
     let age_ms = OffsetDateTime::now_utc().unix_timestamp() * 1_000
         - known.change.recorded_at_ms().unwrap().cast_signed();
     assert!(age_ms.abs() < HOUR_MS, "{age_ms}");

@@ -419,6 +419,7 @@ async fn insert_other_rows(rig: &Rig) {
         "insert into integration_tests select revision, tenant_id, integration_id, false, null, 'infinity' from integrations",
         "insert into tenant_findings select tenant_id, 'later', '', '{\"of\": \"later\"}' from tenants",
         "insert into storage_warnings select tenant_id, 'session_bytes', tenant_id, false, null from tenants",
+        "insert into repeated_changes select tenant_id, tenant_id from tenants",
         "insert into drop_counts select tenant_id, now(), 'infinity' from tenants",
         "insert into alert_events (integration_id, alert, due_at) select integration_id, '{}', 'infinity' from integrations",
         "insert into alert_mails select organization_id, null, 'infinity' from organizations",

@@ -218,14 +218,30 @@ fn another_history_takes_over_by_a_snapshot() {
         head: Revision(head),
     };
     // Another database; the same one with fewer changes; the same one with other changes.
-    for (hello, revision) in [(foreign(3), 3), (hello(1), 1), (hello(9), 9)] {
+    for (hello, revision, is_foreign) in [
+        (foreign(3), 3, true),
+        (hello(1), 1, false),
+        (hello(9), 9, false),
+    ] {
         let disk = MemoryDisk::new();
         let config = open(&disk);
         let bodies = vec![set_tenant(ACME, "acme"), set_tenant(GLOBEX, "globex")];
         Stream::open(&config, 2).send(changes(0, bodies)).unwrap();
+        let mut frames = snapshot(revision, vec![set_tenant(GLOBEX, "globex")]);
+        if is_foreign {
+            let mut stream = Stream::new(&config);
+            stream.send(hello.clone()).unwrap();
+            let refused = stream.send_all(frames.clone());
+            assert_eq!(refused, Err(PushRefused::OtherDatabase { tenants: 2 }));
+            frames[0] = Frame::SnapshotBegin {
+                revision: Revision(revision),
+                other_history: true,
+                empty_allowed: true,
+            };
+        }
         let mut stream = Stream::new(&config);
         stream.send(hello).unwrap();
-        let taken = stream.send_all(snapshot(revision, vec![set_tenant(GLOBEX, "globex")]));
+        let taken = stream.send_all(frames);
         assert_eq!(taken, Ok(Some(Revision(revision))));
         assert!(config.tenant(ACME).is_none());
         let next = changes(revision, vec![set_tenant(ACME, "acme")]);

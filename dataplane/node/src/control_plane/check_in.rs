@@ -161,7 +161,7 @@ impl CheckInClient {
                 lacks_quorum: self.quorums.as_ref().is_some_and(Quorums::is_lacking),
             },
             is_configured: self.is_configured(),
-            accepted: last.and_then(|last| last.accepted),
+            accepted: last.and_then(LastResponse::to_repeat),
             members,
             removed,
         })
@@ -194,7 +194,8 @@ impl CheckInClient {
             memory.last.as_ref(),
             response,
             &self.server_keys,
-        );
+        )
+        .remembering(memory.last.as_ref(), self.config.position().0);
         if memory.last.as_ref() != Some(&next) || memory.disk_outage.is_failing() {
             self.store(next.clone(), &memory.disk_outage).await;
         }

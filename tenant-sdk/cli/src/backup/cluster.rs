@@ -11,6 +11,9 @@ use tokio::time::{Instant, sleep};
 use super::calls::{Calls, PATIENCE, PAUSE, holder};
 use crate::output::note;
 
+pub(super) const NOT_ALLOWED: &str =
+    "a backup needs the operator's key; customers get their data with `tessera tenant export`";
+
 /// Where a backup is from.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 pub(super) struct Origin {
@@ -21,10 +24,11 @@ pub(super) struct Origin {
 
 /// Refuses while no cluster has the tenants' data. `None`: the control plane is of 0.5.0, and does not tell.
 pub(super) async fn origin_of_backup(calls: &Calls) -> anyhow::Result<Option<Origin>> {
-    let Some(clusters) = calls
-        .call_if_known::<Clusters>(BackupCall::Clusters)
-        .await?
-    else {
+    let clusters = match calls.call_if_known::<Clusters>(BackupCall::Clusters).await {
+        Err(error) if error.status() == Some(403) => return Err(error).context(NOT_ALLOWED),
+        clusters => clusters?,
+    };
+    let Some(clusters) = clusters else {
         return Ok(None);
     };
     expect_serving(&clusters).context("no backup was made")?;

@@ -25,7 +25,6 @@ use time::OffsetDateTime;
 
 use super::encryption::{Encryption, encrypted_name};
 use super::folder::{Folder, Pack, PackLine};
-use super::keys::note_missing_keys;
 use super::progress::Progress;
 use super::storage::Storage;
 use crate::output::note;
@@ -398,6 +397,14 @@ impl StoredFile {
         let parsed = serde_json::from_slice(&self.read(folder).await?);
         parsed.with_context(|| format!("this version cannot read {}/{}", folder.place(), self.name))
     }
+}
+
+/// Says what a backup without keys needs beside it.
+pub(super) fn note_missing_keys() {
+    note(
+        "this backup has no keys: keep server.key and push.key in another place, or no generated secret and no API key will work. \
+         An encrypted backup of `tessera backup all` gets those in --keys-dir",
+    );
 }
 
 /// The plain text of the index. If the backup is encrypted, the storage gets the identity.

@@ -104,14 +104,6 @@ impl KeyFiles {
     }
 }
 
-/// Says what a backup without keys needs beside it.
-pub(super) fn note_missing_keys() {
-    note(
-        "this backup has no keys: keep server.key and push.key in another place, or no generated secret and no API key will work. \
-         An encrypted backup of `tessera backup all` gets those in --keys-dir",
-    );
-}
-
 /// `tessera restore keys`
 pub(super) async fn restore(backup: &Backup, folder: &Path) -> anyhow::Result<()> {
     ensure!(

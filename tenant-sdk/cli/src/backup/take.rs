@@ -14,11 +14,13 @@ use tessera_tenancy::{BackupId, NodeId, TenantId};
 
 use super::calls::{Calls, TenantFailure};
 use super::cluster::{Origin, origin_of_backup};
-use super::contents::{BEGUN_FILE, CHECKSUM_FILE, INDEX_FILE, Index, Summary, checksum_line};
+use super::contents::{
+    BEGUN_FILE, CHECKSUM_FILE, INDEX_FILE, Index, Summary, checksum_line, note_missing_keys,
+};
 use super::database::Database;
 use super::dedicated::dedicated_tenants;
 use super::folder::{Folder, Pack, TENANTS_PER_PACK};
-use super::keys::{KeyFiles, note_missing_keys};
+use super::keys::KeyFiles;
 use super::progress::Progress;
 use super::storage::Storage;
 use crate::output::note;

@@ -16,6 +16,7 @@ use tessera_tenancy::backup::{BackupRequest, BackupResponse, Checksum, Checksumm
 use tessera_tenancy::{BackupId, NodeId, TenantId};
 
 use crate::backup::calls::{Calls, TenantFailure, holder, lost_file};
+use crate::backup::cluster::NOT_ALLOWED;
 use crate::backup::contents::{Entry, StoredFile, Summary, TenantFiles, checksum_of_parts};
 use crate::backup::folder::Folder;
 use crate::backup::progress::Progress;
@@ -30,8 +31,6 @@ const CONFIG_READS_MAX: usize = 3;
 /// A node must miss two looks in a row before another replica is used, because that one begins the tenant again.
 const LOOK_EVERY: Duration = Duration::from_secs(2);
 const TENANT_FILE: &str = "tenant.json";
-const NOT_ALLOWED: &str =
-    "a backup needs the operator's key; customers get their data with `tessera tenant export`";
 
 /// One `tessera backup`.
 #[derive(Debug)]
