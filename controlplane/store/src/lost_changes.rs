@@ -158,6 +158,8 @@ impl Tx {
         if let ChangeBody::CredentialRemoved { id, .. } = &change.body
             && self.delete_key_again(id.as_bytes()).await?
         {
+            // Later nodes learn it from here.
+            self.record(change.tenant, &change.body).await?;
             return Ok(true);
         }
         let Some(tenant) = tenant else {

@@ -76,10 +76,12 @@ async fn no_order_of_losses_and_restores_undoes_what_is_known() {
     ]
     .concat();
     steps.shuffle(&mut StdRng::seed_from_u64(seed));
-    // Whatever the seed, a node that is younger than a revocation must give it back.
+    // Whatever the seed, a node that is younger than a revocation must give it back, also one that was given back before.
     steps.extend([
         Step::Restore,
         Step::Revoke,
+        Step::LoseDatabase,
+        Step::Restore,
         Step::LoseDisk,
         Step::Timer,
         Step::Restore,
