@@ -89,8 +89,19 @@ impl WriteContext<'_> {
         name: Option<String>,
         everything: bool,
     ) -> Result<Policy, Violation> {
+        let known = self.named_or_kept_policy(rules, name, everything)?;
+        known.map_or_else(|| unnamed_policy(self.has_policy), Ok)
+    }
+
+    /// `None`: the login is new, and its body names no policy.
+    fn named_or_kept_policy(
+        &self,
+        rules: Option<PolicyRules>,
+        name: Option<String>,
+        everything: bool,
+    ) -> Result<Option<Policy>, Violation> {
         if let Some(choice) = PolicyChoice::read(rules, name, everything)? {
-            return self.policies.find(choice);
+            return self.policies.find(choice).map(Some);
         }
         match self.former.and_then(TenantObject::policy_of_devices) {
             // The same write of a template can remove it.
@@ -98,8 +109,7 @@ impl WriteContext<'_> {
                 let detail = "is required, because the policy that it had is removed";
                 Err(Violation::new("/policy_name", "policy_needed", detail))
             }
-            Some(kept) => Ok(kept.clone()),
-            None => unnamed_policy(self.has_policy),
+            kept => Ok(kept.cloned()),
         }
     }
 

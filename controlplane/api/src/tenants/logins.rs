@@ -127,6 +127,10 @@ impl SharedPolicies {
         Self(policies.collect())
     }
 
+    pub(crate) fn is_empty(&self) -> bool {
+        self.0.is_empty()
+    }
+
     pub(crate) fn get(&self, id: ObjectId) -> Option<&SharedPolicy> {
         let found = self.0.iter().find(|(known, _)| *known == id);
         found.map(|(_, policy)| policy)

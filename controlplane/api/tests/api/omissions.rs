@@ -344,6 +344,23 @@ async fn the_own_policy_of_a_credential_counts_as_a_policy_of_its_tenant_only() 
 }
 
 #[tokio::test]
+async fn an_authority_without_a_policy_gives_no_rights_where_only_credentials_have_one() {
+    let walk = Walk::start().await;
+    let rig = &walk.rig;
+    rig.delete(&format!("{TENANT}/policies/{NAME}"))
+        .expect(204)
+        .await;
+    let credential = json!({"username": "pump", "policy": rules()});
+    let path = format!("{TENANT}/credentials");
+    rig.post(&path, &credential).expect(201).await;
+    let body = &probes(rig).await["put_certificate_authority"][0];
+    let forgotten = without(body, "everything", "POST").remove(0);
+    let path = format!("{TENANT}/certificate-authorities/{NAME}");
+    let created = rig.put(&path, &forgotten).expect(201).await;
+    assert_eq!(created.field("/policy/statements"), "[]");
+}
+
+#[tokio::test]
 async fn only_an_explicit_order_removes_what_limits_an_issuer() {
     let rig = Rig::start().await;
     rig.tenant("acme").await;

@@ -5,7 +5,7 @@ use tessera_api_types::{
     CertificateAuthority, CertificateAuthorityPut, ObjectInfo, VerificationCode,
 };
 use tessera_domain::possession::{accepted_codes, verification_code};
-use tessera_domain::{Scope, Violation};
+use tessera_domain::{Scope, Violation, policy};
 use tessera_login_methods::certificate::{Authority, NoPossession};
 use tessera_pem::Validity;
 use tessera_tenancy::object::CertificateField;
@@ -21,6 +21,7 @@ use crate::request::outcome::Outcome;
 use crate::request::write::{Write, WriteParams};
 use crate::routing::handler::routes;
 use crate::routing::resource::Resource;
+use crate::tenants::logins::unnamed_policy;
 
 pub(crate) fn resource() -> Resource {
     let operations = OpenApiRouter::new()
@@ -70,7 +71,14 @@ impl ObjectResource for CertificateAuthority {
             (Ok(_) | Err(_), Some(known)) => known,
             (Err(violation), None) => return Err(violation.into()),
         };
-        let policy = at.policy(put.policy, put.policy_name, put.everything)?;
+        let policy = match at.named_or_kept_policy(put.policy, put.policy_name, put.everything)? {
+            Some(policy) => policy,
+            // No shared policy was forgotten. Its devices have the rights of their credentials, and other names have none.
+            None if at.has_policy && at.policies.is_empty() => {
+                policy::check("/policy", Vec::new())?
+            }
+            None => unnamed_policy(at.has_policy)?,
+        };
         Ok(TenantObject::CertificateAuthority(
             stored::CertificateAuthority {
                 name,

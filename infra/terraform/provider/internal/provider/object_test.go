@@ -172,6 +172,17 @@ func TestAccCertificateAuthority(t *testing.T) {
 		},
 		importsInTenant("tessera_certificate_authority.it", i.slug+"/devices"),
 		{Config: authority(allowPublish("a")), Check: i.has(path, `"topics":["a"]`)},
+		// The tenant now has a policy, but no shared one. The plan after this step must be empty.
+		{
+			Config: authority(allowPublish("a")) + fmt.Sprintf(`
+resource "tessera_certificate_authority" "second" {
+  tenant_id       = tessera_tenant.it.id
+  name            = "second"
+  certificate     = file(%q)
+  verification_wo = file(%q)
+}`, filepath.Join(folder, "ca.pem"), filepath.Join(folder, "proof.pem")),
+			Check: i.has(i.path(certificateAuthorities, "second"), `"statements":[]`),
+		},
 	})
 }
 

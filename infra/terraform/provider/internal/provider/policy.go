@@ -116,7 +116,8 @@ type loginPolicy struct {
 // refreshed is the policy that was found. Only the state knows whether everything was asked for.
 func (l loginPolicy) refreshed(name string, own *tessera.Policy) loginPolicy {
 	found := loginPolicy{PolicyName: nilIfZero(name), Everything: l.Everything}
-	if name == "" && own != nil {
+	// The API gives no rights to an authority that names none. That is no difference from the configuration.
+	if name == "" && own != nil && (len(own.Statements) > 0 || l.isLimited() || l.allowsEverything()) {
 		found.Statements = statementsOf(own.Statements)
 	}
 	if found.isLimited() && l.allowsEverything() {
