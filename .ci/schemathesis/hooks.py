@@ -138,7 +138,7 @@ def make_real(path: str, body: dict[str, Any]) -> None:
         return
     if "/bans/" in path:
         # One list needs a value, a reason has no invisible characters, and an end is not in the past.
-        body.update(client_ids=["sensor-7"], usernames=body.get("usernames", [])[:5], addresses=["192.0.2.0/24"])
+        body.update(client_ids=["sensor-7"], usernames=(body.get("usernames") or [])[:5], addresses=["192.0.2.0/24"])
         body.update(reason="floods", expires_at=None)
         return
     if path.endswith("/explain"):
