@@ -9,6 +9,7 @@ pub(crate) mod login_webhooks;
 pub(crate) mod shared_policies;
 pub(crate) mod token_issuers;
 pub(crate) mod webhook_secret;
+mod write_context;
 
 use std::sync::Arc;
 
@@ -24,8 +25,8 @@ use tessera_tenancy::{
     EventLog, ObjectId, ObjectName, ObjectType, Policy, SettingValues, TenantId, TenantObject,
 };
 
+pub(crate) use self::write_context::WriteContext;
 use crate::access::caller::Caller;
-use crate::app::App;
 use crate::error::ApiError;
 use crate::input::extract::{Body, NoBody};
 use crate::input::list::{ListParams, Paging, unix_now};
@@ -38,7 +39,7 @@ use crate::routing::resource::text_schema;
 use crate::shape;
 use crate::templates::managed::refuse_copied_object;
 use crate::tenants::issuers;
-use crate::tenants::logins::{PolicyChoice, SharedPolicies, check_url, has_policy, unnamed_policy};
+use crate::tenants::logins::{SharedPolicies, has_policy};
 use crate::tenants::object_limits::{check_counts, refuse_if_used};
 
 /// A type of object, as REST has it.
@@ -68,62 +69,6 @@ pub(crate) trait ObjectResource: Sized + Serialize + Send + 'static {
 
     /// Removes from a copy what only the organization may see.
     fn withhold(&mut self) {}
-}
-
-/// Where an object is written.
-pub(crate) struct WriteContext<'a> {
-    pub(crate) app: &'a App,
-    pub(crate) tenant: TenantId,
-    pub(crate) policies: &'a SharedPolicies,
-    /// Whether a new login must name its policy.
-    pub(crate) has_policy: bool,
-    /// What it is so far, if it exists.
-    pub(crate) former: Option<&'a TenantObject>,
-}
-
-impl WriteContext<'_> {
-    /// The policy of a login: the one that its body names, or else the one that it has.
-    fn policy(
-        &self,
-        rules: Option<PolicyRules>,
-        name: Option<String>,
-        everything: bool,
-    ) -> Result<Policy, Violation> {
-        let known = self.named_or_kept_policy(rules, name, everything)?;
-        known.map_or_else(|| unnamed_policy(self.has_policy), Ok)
-    }
-
-    /// `None`: the login is new, and its body names no policy.
-    fn named_or_kept_policy(
-        &self,
-        rules: Option<PolicyRules>,
-        name: Option<String>,
-        everything: bool,
-    ) -> Result<Option<Policy>, Violation> {
-        if let Some(choice) = PolicyChoice::read(rules, name, everything)? {
-            return self.policies.find(choice).map(Some);
-        }
-        match self.former.and_then(TenantObject::policy_of_devices) {
-            // The same write of a template can remove it.
-            Some(Policy::Shared(id)) if self.policies.get(*id).is_none() => {
-                let detail = "is required, because the policy that it had is removed";
-                Err(Violation::new("/policy_name", "policy_needed", detail))
-            }
-            kept => Ok(kept.cloned()),
-        }
-    }
-
-    /// The checked member `url` of a webhook.
-    fn webhook_url(&self, given: String) -> Result<String, Violation> {
-        let stored = match self.former {
-            Some(TenantObject::EventWebhook(former)) => Some(former.url.as_str()),
-            Some(TenantObject::LoginWebhook(former)) => Some(former.url.as_str()),
-            Some(_) | None => None,
-        };
-        let url = secret_url::given_or_kept("/url", given, stored)?;
-        check_url(self.app, "/url", &url)?;
-        Ok(url)
-    }
 }
 
 /// How an object is shown.
