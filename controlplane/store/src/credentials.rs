@@ -172,6 +172,7 @@ impl Tx {
     /// Whether any credential of `tenant` has statements of its own, except those of integrations.
     pub async fn has_own_policy(&mut self, tenant: TenantId) -> Result<bool, StoreError> {
         self.prefer_index_scans().await?;
+        // The test of query plans knows a bounded statement by its `limit $`.
         let found = sqlx::query_scalar!(
             "select tenant_id from credentials where tenant_id = $1 and statements is not null and not integration limit $2",
             tenant.as_bytes(),

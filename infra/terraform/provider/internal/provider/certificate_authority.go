@@ -41,6 +41,10 @@ func (c *certificateAuthority) read(ctx context.Context, op operation) (string, 
 	if !strings.Contains(withoutSpace(c.Certificate), withoutSpace(found.Certificate)) {
 		c.Certificate = found.Certificate
 	}
+	// The API may give no rights to an authority that names none. That is no difference from the configuration.
+	if !c.isLimited() && !c.allowsEverything() && found.Policy != nil && len(found.Policy.Statements) == 0 {
+		found.Policy = nil
+	}
 	c.UsernameFrom, c.loginPolicy = found.UsernameFrom, c.refreshed(found.PolicyName, found.Policy)
 	return found.ETag, nil
 }

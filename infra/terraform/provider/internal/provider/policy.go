@@ -116,8 +116,7 @@ type loginPolicy struct {
 // refreshed is the policy that was found. Only the state knows whether everything was asked for.
 func (l loginPolicy) refreshed(name string, own *tessera.Policy) loginPolicy {
 	found := loginPolicy{PolicyName: nilIfZero(name), Everything: l.Everything}
-	// The API gives no rights to an authority that names none. That is no difference from the configuration.
-	if name == "" && own != nil && (len(own.Statements) > 0 || l.isLimited() || l.allowsEverything()) {
+	if name == "" && own != nil {
 		found.Statements = statementsOf(own.Statements)
 	}
 	if found.isLimited() && l.allowsEverything() {
@@ -147,7 +146,7 @@ var loginPolicyAttributes = attributes{
 		Validators:   []validator.Set{setvalidator.ConflictsWith(sibling("policy_name"))},
 	},
 	"everything": schema.BoolAttribute{
-		Description: "Its devices may do everything in their tenant. Once that has a policy, a new login needs this, policy_name or statements.",
+		Description: "Its devices may do everything in their tenant. Once that has a policy, a new login without this, policy_name or statements is refused or gets no rights.",
 		Optional:    true,
 		Validators:  []validator.Bool{boolvalidator.ConflictsWith(sibling("policy_name"), sibling("statements"))},
 	},
