@@ -10,7 +10,6 @@ use crate::error::ApiError;
 use crate::integrations::secrets::Secrets;
 use crate::random::random_bytes;
 use crate::request::audit::{Audit, Auditor};
-use crate::restoring::set_status;
 
 /// Stands for the export of a repeated conversion, which copies nothing. A job finishes it, because no command does.
 const NO_EXPORT: BackupId = BackupId::from_bytes([0; 16]);
@@ -25,7 +24,7 @@ pub(crate) async fn begin(
     let auditor = auditor.for_operation("begin_spread");
     auditor.record(tx, audit_of(tenant, row.conversion)).await?;
     tx.add_conversion(tenant.id, row).await?;
-    set_status(tx, tenant, TenantStatus::Suspended).await
+    tx.set_statuses(&[(tenant, TenantStatus::Suspended)]).await
 }
 
 /// Gives a locked tenant its new id.
@@ -53,7 +52,7 @@ pub(crate) async fn move_credentials(
         tx.end_conversion(row.conversion).await?;
         let auditor = auditor.for_operation("finish_spread");
         auditor.record(tx, audit_of(tenant, row.conversion)).await?;
-        set_status(tx, tenant, row.status_after).await?;
+        tx.set_statuses(&[(tenant, row.status_after)]).await?;
     }
     Ok(has_more)
 }

@@ -1,8 +1,8 @@
-//! Suspends a tenant for a restore or a conversion, and refuses what would disturb one that is not finished.
+//! Refuses what would disturb a restore or a conversion that is not finished.
 
 use tessera_api_types::ErrorCode;
 use tessera_domain::backup_call::RestoreScope;
-use tessera_store::{RestoreRow, Store, StoreError, TenantRow, TenantUpdate, Tx, View};
+use tessera_store::{RestoreRow, Store, TenantRow, Tx, View};
 use tessera_tenancy::{OperationId, TenantId, TenantStatus};
 
 use crate::app::App;
@@ -70,19 +70,6 @@ pub(crate) async fn cancel_conversion(tx: &mut Tx, tenant: TenantId) -> Result<(
         tx.announce_tenant(tenant).await?;
     }
     Ok(())
-}
-
-/// Suspends or resumes a locked tenant.
-pub(crate) async fn set_status(
-    tx: &mut Tx,
-    tenant: &TenantRow,
-    status: TenantStatus,
-) -> Result<(), StoreError> {
-    let update = TenantUpdate {
-        status,
-        ..tenant.as_update()
-    };
-    tx.update_tenant(tenant, &update).await.map(drop)
 }
 
 /// Commits, and tells the streams of what was recorded.

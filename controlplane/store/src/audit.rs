@@ -87,32 +87,34 @@ impl AuditRecord {
 impl Tx {
     /// Adds an entry. The database gives it its time. The view of a tenant can add only entries of that tenant.
     pub async fn add_audit_entry(&mut self, record: &AuditRecord) -> Result<(), StoreError> {
-        let AuditRecord {
-            origin,
-            logs,
-            states,
-            ..
-        } = record;
-        let actor = origin.actor.map(|actor| actor.to_string());
+        self.add_audit_entries(std::slice::from_ref(record)).await
+    }
+
+    /// The same for several entries, in their order.
+    pub async fn add_audit_entries(&mut self, records: &[AuditRecord]) -> Result<(), StoreError> {
+        fn column<'a, T>(records: &'a [AuditRecord], of: impl Fn(&'a AuditRecord) -> T) -> Vec<T> {
+            records.iter().map(of).collect()
+        }
         self.run(sqlx::query!(
             r#"insert into audit_entries (tenant_id, tenant_slug, organization_id, actor, actor_name, is_staff,
                 address, request_id, operation, resource, before, after)
-            values ($1, $2, $3, $4, $5, $6, $7, $8, $9, $10, $11, $12)"#,
-            logs.tenant.as_ref().map(|(id, _)| id.as_bytes().as_slice()),
-            logs.tenant.as_ref().map(|(_, slug)| slug.as_str()),
-            logs.organization.as_ref().map(|id| id.as_bytes().as_slice()),
-            actor.as_deref().unwrap_or(SYSTEM),
-            origin.actor_name.as_deref(),
-            origin.is_staff,
-            origin.address.as_deref(),
-            origin.request_id.as_deref(),
-            record.operation.as_str(),
-            record.resource.as_str(),
-            states.before.as_deref(),
-            states.after.as_deref()
+            select * from unnest($1::bytea[], $2::text[], $3::bytea[], $4::text[], $5::text[], $6::boolean[],
+                $7::text[], $8::text[], $9::text[], $10::text[], $11::text[], $12::text[])"#,
+            column(records, |one| one.logs.tenant.as_ref().map(|(id, _)| &id.as_bytes()[..])) as _,
+            column(records, |one| one.logs.tenant.as_ref().map(|(_, slug)| slug.as_str())) as _,
+            column(records, |one| one.logs.organization.as_ref().map(|id| &id.as_bytes()[..])) as _,
+            &column(records, |one| one.origin.actor.map_or_else(|| SYSTEM.to_owned(), |actor| actor.to_string())),
+            column(records, |one| one.origin.actor_name.as_deref()) as _,
+            &column(records, |one| one.origin.is_staff),
+            column(records, |one| one.origin.address.as_deref()) as _,
+            column(records, |one| one.origin.request_id.as_deref()) as _,
+            column(records, |one| one.operation.as_str()) as _,
+            column(records, |one| one.resource.as_str()) as _,
+            column(records, |one| one.states.before.as_deref()) as _,
+            column(records, |one| one.states.after.as_deref()) as _
         ))
         .await?;
-        self.has_audit_entry = true;
+        self.has_audit_entry |= !records.is_empty();
         Ok(())
     }
 

@@ -44,31 +44,49 @@ impl Store {
         Ok(page)
     }
 
-    /// A whole tenant at one moment. `None`: it does not exist, is being restored, or its credentials fill a page.
-    pub async fn saved_small_config(
+    /// Whole tenants at one moment, in their order. `None`: that one does not exist, is being restored, or its credentials fill a page.
+    pub async fn saved_small_configs(
         &self,
-        id: TenantId,
-    ) -> Result<Option<SmallConfig>, StoreError> {
-        let mut tx = self.begin_at_one_moment(View::Tenant(id)).await?;
-        let pages = [
-            tx.saved_credentials(id, &CredentialsAfter::Live(None))
-                .await?,
-            tx.saved_credentials(id, &CredentialsAfter::Deleted(None))
-                .await?,
-        ];
-        let is_all = pages
-            .iter()
-            .all(|page| page.count() < CREDENTIALS_PER_PAGE as usize);
-        let tenant = match is_all && tx.unfinished_restore(id).await?.is_none() {
-            true => tx.saved_tenant(id).await?,
-            false => None,
-        };
+        ids: &[TenantId],
+    ) -> Result<Vec<Option<SmallConfig>>, StoreError> {
+        let mut tx = self.begin_at_one_moment(View::Platform).await?;
+        // Planning these statements costs more than running them.
+        tx.plan_for_any_values().await?;
+        tx.prefer_index_scans().await?;
+        let (restores, mut configs) = (tx.restores(ids).await?, Vec::new());
+        for id in ids {
+            configs.push(match restores.get(id) {
+                Some(row) if !row.is_finished() => None,
+                Some(_) | None => tx.saved_small_config(*id).await?,
+            });
+        }
         tx.commit().await?;
-        Ok(tenant.map(|tenant| SmallConfig { tenant, pages }))
+        Ok(configs)
     }
 }
 
 impl Tx {
+    async fn saved_small_config(
+        &mut self,
+        id: TenantId,
+    ) -> Result<Option<SmallConfig>, StoreError> {
+        self.set_view(View::Tenant(id)).await?;
+        let pages = [
+            self.saved_credentials(id, &CredentialsAfter::Live(None))
+                .await?,
+            self.saved_credentials(id, &CredentialsAfter::Deleted(None))
+                .await?,
+        ];
+        if pages
+            .iter()
+            .any(|page| page.count() >= CREDENTIALS_PER_PAGE as usize)
+        {
+            return Ok(None);
+        }
+        let tenant = self.saved_tenant(id).await?;
+        Ok(tenant.map(|tenant| SmallConfig { tenant, pages }))
+    }
+
     pub(crate) async fn saved_tenant(
         &mut self,
         id: TenantId,

@@ -32,6 +32,7 @@ pub struct ConfigHeadRow {
 /// Batches to insert, column by column.
 #[derive(Default)]
 struct NewBatches {
+    tenants: Vec<Vec<u8>>,
     /// How many changes there are up to the end of each.
     ends: Vec<i64>,
     earlier_bodies: Vec<String>,
@@ -63,19 +64,31 @@ impl Tx {
         tenant: TenantId,
         bodies: &[ChangeBody],
     ) -> Result<Revision, StoreError> {
-        let bodies = self.for_nodes(tenant, bodies).await?;
-        let (stored, sealed_under) = self.stored_changes(&bodies)?;
-        let batches = NewBatches::of(stored);
-        let count = i64::try_from(bodies.len()).unwrap_or(i64::MAX);
+        self.record_for_tenants(&[(tenant, bodies)]).await
+    }
+
+    /// The same for several tenants, in their order and in one statement.
+    pub(crate) async fn record_for_tenants(
+        &mut self,
+        changes: &[(TenantId, &[ChangeBody])],
+    ) -> Result<Revision, StoreError> {
+        let (mut batches, mut sealed_under) = (NewBatches::default(), None);
+        for (tenant, bodies) in changes {
+            let bodies = self.for_nodes(*tenant, bodies).await?;
+            let (stored, key) = self.stored_changes(&bodies)?;
+            sealed_under = sealed_under.or(key);
+            batches.add(*tenant, stored);
+        }
+        let count = batches.count();
         let row = sqlx::query!(
             r#"with head as (update config_head set revision = revision + $2 returning revision),
                 written as (
                     insert into config_changes (revision, tenant_id, earlier_bodies, body, sealed_under)
-                    select head.revision - $2 + unnest($3::bigint[]), $1, unnest($4::text[]), unnest($5::text[])::jsonb, $6
+                    select head.revision - $2 + unnest($3::bigint[]), unnest($1::bytea[]), unnest($4::text[]), unnest($5::text[])::jsonb, $6
                     from head
                     returning revision, change_id)
             select revision, change_id from written order by revision desc limit 1"#,
-            tenant.as_bytes(),
+            &batches.tenants,
             count,
             &batches.ends,
             &batches.earlier_bodies,
@@ -237,17 +250,21 @@ impl Store {
 }
 
 impl NewBatches {
-    /// As few batches as these changes need.
-    fn of(bodies: Vec<EncodedBody>) -> Self {
-        let (mut batches, mut end) = (Self::default(), 0);
+    /// Adds as few batches as these changes need.
+    fn add(&mut self, tenant: TenantId, bodies: Vec<EncodedBody>) {
         for batch in divide_into_frames(bodies, |body| FrameUse::of([body])) {
-            end += i64::try_from(batch.len()).unwrap_or_default();
+            let end = self.count() + i64::try_from(batch.len()).unwrap_or_default();
             let mut lines = Vec::from_iter(batch.iter().map(EncodedBody::as_json));
-            batches.ends.push(end);
-            batches.last_bodies.extend(lines.pop().map(str::to_owned));
-            batches.earlier_bodies.push(lines.join("\n"));
+            self.tenants.push(tenant.as_bytes().to_vec());
+            self.ends.push(end);
+            self.last_bodies.extend(lines.pop().map(str::to_owned));
+            self.earlier_bodies.push(lines.join("\n"));
         }
-        batches
+    }
+
+    /// How many changes all batches have.
+    fn count(&self) -> i64 {
+        self.ends.last().copied().unwrap_or_default()
     }
 }
 

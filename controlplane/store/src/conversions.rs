@@ -47,14 +47,6 @@ impl Tx {
         }))
     }
 
-    pub(crate) async fn resumes_after_conversion(
-        &mut self,
-        tenant: TenantId,
-    ) -> Result<bool, StoreError> {
-        let row = self.conversion(tenant).await?;
-        Ok(row.is_some_and(|row| row.status_after == TenantStatus::Active))
-    }
-
     /// The new id of an unfinished conversion that names this export.
     pub async fn conversion_target(
         &mut self,

@@ -1,12 +1,23 @@
 //! Between the types of the product and those of Postgres.
 
-use tessera_tenancy::{ChangeId, Revision, TimelineId};
+use tessera_tenancy::{ChangeId, Revision, TenantId, TimelineId};
 
 use crate::error::StoreError;
 
 /// The 16 bytes of an id.
 pub(crate) fn id_bytes(bytes: &[u8]) -> Result<[u8; 16], StoreError> {
     bytes.try_into().map_err(|_| StoreError::Corrupt("id"))
+}
+
+/// The ids of tenants, as a parameter of a statement.
+pub(crate) fn id_column(tenants: &[TenantId]) -> Vec<Vec<u8>> {
+    tenants.iter().map(|id| id.as_bytes().to_vec()).collect()
+}
+
+/// The ids of tenants that a statement has returned.
+pub(crate) fn tenant_ids(column: &[Vec<u8>]) -> Result<Vec<TenantId>, StoreError> {
+    let id = |bytes: &Vec<u8>| id_bytes(bytes).map(TenantId::from_bytes);
+    column.iter().map(id).collect()
 }
 
 /// The 32 bytes of a digest.

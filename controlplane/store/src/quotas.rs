@@ -6,7 +6,7 @@ use serde::{Deserialize, Serialize};
 use tessera_domain::{Caps, Override, Overrides};
 use tessera_tenancy::{LimitValues, PlanSlug, Revision, TenantId};
 
-use crate::convert::{from_json, id_bytes, parsed, revision, signed, to_json, unsigned};
+use crate::convert::{from_json, id_bytes, id_column, parsed, revision, signed, to_json, unsigned};
 use crate::error::StoreError;
 use crate::store::{Tx, View};
 use crate::tenants::TenantRow;
@@ -111,31 +111,41 @@ impl Tx {
 
     /// The same for a tenant that may have been deleted meanwhile.
     pub async fn find_quotas(&mut self, tenant: TenantId) -> Result<Option<QuotaRows>, StoreError> {
-        let row = sqlx::query!(
-            r#"select t.plan, plan_version, credential_count, quotas_revision, quotas_config_revision,
+        Ok(self.quotas_of(&[tenant]).await?.remove(&tenant))
+    }
+
+    /// The quotas of those of these tenants that exist.
+    pub(crate) async fn quotas_of(
+        &mut self,
+        tenants: &[TenantId],
+    ) -> Result<BTreeMap<TenantId, QuotaRows>, StoreError> {
+        let rows = sqlx::query!(
+            r#"select tenant_id as "tenant_id!", t.plan as "plan!", plan_version as "plan_version!", credential_count as "credential_count!",
+                quotas_revision as "quotas_revision!", quotas_config_revision as "quotas_config_revision!",
                 (select count(*) from integrations i where i.tenant_id = t.tenant_id) as "integrations!",
-                t.limits, t.caps, t.template_caps, coalesce(f.limits, p.limits) as "granted!"
+                t.limits as "limits!", t.caps as "caps!", t.template_caps as "template_caps!", coalesce(f.limits, p.limits) as "granted!"
             from tenants t join plans p on p.slug = t.plan
             left join former_plan_versions f on (f.plan, f.version) = (t.plan, t.plan_version)
-            where tenant_id = $1"#,
-            tenant.as_bytes()
-        )
-.fetch_optional(&mut *self.sql).await?;
-        let Some(row) = row else {
-            return Ok(None);
-        };
-        Ok(Some(QuotaRows {
-            plan: parsed(&row.plan, "plan")?,
-            plan_version: unsigned(row.plan_version)?,
-            credentials: unsigned(row.credential_count)?,
-            integrations: unsigned(row.integrations)?,
-            granted: from_json(row.granted, "limits of a plan")?,
-            overrides: overrides_of(row.limits)?,
-            caps: from_json(row.caps, "caps")?,
-            template_caps: from_json(row.template_caps, "caps")?,
-            revision: unsigned(row.quotas_revision)?,
-            config_revision: revision(row.quotas_config_revision)?,
-        }))
+            where tenant_id = any($1)"#,
+            &id_column(tenants)
+        );
+        let mut found = BTreeMap::new();
+        for row in rows.fetch_all(&mut *self.sql).await? {
+            let quotas = QuotaRows {
+                plan: parsed(&row.plan, "plan")?,
+                plan_version: unsigned(row.plan_version)?,
+                credentials: unsigned(row.credential_count)?,
+                integrations: unsigned(row.integrations)?,
+                granted: from_json(row.granted, "limits of a plan")?,
+                overrides: overrides_of(row.limits)?,
+                caps: from_json(row.caps, "caps")?,
+                template_caps: from_json(row.template_caps, "caps")?,
+                revision: unsigned(row.quotas_revision)?,
+                config_revision: revision(row.quotas_config_revision)?,
+            };
+            found.insert(TenantId::from_bytes(id_bytes(&row.tenant_id)?), quotas);
+        }
+        Ok(found)
     }
 
     /// Moves a tenant that this transaction has locked to a version of its plan that exists, and records the change for

@@ -1,9 +1,11 @@
 //! Restores from a backup that have begun.
 
+use std::collections::BTreeMap;
+
 use tessera_domain::backup_call::RestoreScope;
 use tessera_tenancy::{AttemptId, BackupId, NodeId, TenantId, TenantStatus};
 
-use crate::convert::{id_bytes, parsed};
+use crate::convert::{id_bytes, id_column, parsed, tenant_ids};
 use crate::error::StoreError;
 use crate::store::Tx;
 use crate::tenants::{status_of, status_text};
@@ -38,6 +40,13 @@ pub enum RestoreStage {
     Finished,
 }
 
+impl RestoreRow {
+    /// Whether the tenant serves again.
+    pub fn is_finished(&self) -> bool {
+        self.stage == RestoreStage::Finished
+    }
+}
+
 impl RestoreStage {
     const ALL: [Self; 3] = [Self::Clearing, Self::Loading, Self::Finished];
 
@@ -53,26 +62,36 @@ impl RestoreStage {
 impl Tx {
     /// The restore of a tenant, if one has begun and its command has not ended.
     pub async fn restore(&mut self, tenant: TenantId) -> Result<Option<RestoreRow>, StoreError> {
-        let row = sqlx::query!(
-            r#"select backup_id, scope, node_id, attempt_id, stage, status_after
-            from tenant_restores where tenant_id = $1"#,
-            tenant.as_bytes()
+        Ok(self.restores(&[tenant]).await?.remove(&tenant))
+    }
+
+    /// The same for several tenants.
+    pub async fn restores(
+        &mut self,
+        tenants: &[TenantId],
+    ) -> Result<BTreeMap<TenantId, RestoreRow>, StoreError> {
+        let rows = sqlx::query!(
+            r#"select tenant_id, backup_id, scope, node_id, attempt_id, stage, status_after
+            from tenant_restores where tenant_id = any($1)"#,
+            &id_column(tenants)
         );
-        let Some(row) = row.fetch_optional(&mut *self.sql).await? else {
-            return Ok(None);
-        };
-        let (mut scopes, mut stages) =
-            (RestoreScope::ALL.into_iter(), RestoreStage::ALL.into_iter());
-        let scope = scopes.find(|scope| scope.as_str() == row.scope);
-        let stage = stages.find(|stage| stage.as_str() == row.stage);
-        Ok(Some(RestoreRow {
-            backup: BackupId::from_bytes(id_bytes(&row.backup_id)?),
-            scope: scope.ok_or(StoreError::Corrupt("scope of a restore"))?,
-            node: NodeId(parsed(&row.node_id, "node id")?),
-            attempt: AttemptId::from_bytes(id_bytes(&row.attempt_id)?),
-            stage: stage.ok_or(StoreError::Corrupt("stage of a restore"))?,
-            status_after: status_of(&row.status_after)?,
-        }))
+        let mut found = BTreeMap::new();
+        for row in rows.fetch_all(&mut *self.sql).await? {
+            let (mut scopes, mut stages) =
+                (RestoreScope::ALL.into_iter(), RestoreStage::ALL.into_iter());
+            let scope = scopes.find(|scope| scope.as_str() == row.scope);
+            let stage = stages.find(|stage| stage.as_str() == row.stage);
+            let restore = RestoreRow {
+                backup: BackupId::from_bytes(id_bytes(&row.backup_id)?),
+                scope: scope.ok_or(StoreError::Corrupt("scope of a restore"))?,
+                node: NodeId(parsed(&row.node_id, "node id")?),
+                attempt: AttemptId::from_bytes(id_bytes(&row.attempt_id)?),
+                stage: stage.ok_or(StoreError::Corrupt("stage of a restore"))?,
+                status_after: status_of(&row.status_after)?,
+            };
+            found.insert(TenantId::from_bytes(id_bytes(&row.tenant_id)?), restore);
+        }
+        Ok(found)
     }
 
     /// The restore of a tenant, if it is not finished.
@@ -81,19 +100,24 @@ impl Tx {
         tenant: TenantId,
     ) -> Result<Option<RestoreRow>, StoreError> {
         let row = self.restore(tenant).await?;
-        Ok(row.filter(|row| row.stage != RestoreStage::Finished))
+        Ok(row.filter(|row| !row.is_finished()))
     }
 
-    /// Whether nodes are told that only a restore suspends this tenant.
-    pub(crate) async fn resumes_after_restore(
+    /// Those of these tenants that have a restore, a conversion or an integration.
+    pub async fn needing_single_steps(
         &mut self,
-        tenant: TenantId,
-    ) -> Result<bool, StoreError> {
-        let row = self.unfinished_restore(tenant).await?;
-        Ok(row.is_some_and(|row| row.status_after == TenantStatus::Active))
+        tenants: &[TenantId],
+    ) -> Result<Vec<TenantId>, StoreError> {
+        let found = sqlx::query_scalar!(
+            r#"select tenant_id as "id!" from tenant_restores where tenant_id = any($1)
+            union select tenant_id from tenant_conversions where tenant_id = any($1)
+            union select tenant_id from integrations where tenant_id = any($1)"#,
+            &id_column(tenants)
+        );
+        tenant_ids(&found.fetch_all(&mut *self.sql).await?)
     }
 
-    /// All such tenants. A command restores only a few at a time.
+    /// The tenants that only a restore suspends. A command restores only a few at a time.
     pub(crate) async fn all_resuming_after_restore(&mut self) -> Result<Vec<Vec<u8>>, StoreError> {
         let ids = sqlx::query_scalar!(
             "select tenant_id from tenant_restores where stage <> 'finished' and status_after = 'active'"
@@ -101,24 +125,24 @@ impl Tx {
         Ok(ids.fetch_all(&mut *self.sql).await?)
     }
 
-    /// Stores the restore of a tenant that this transaction has locked.
-    pub async fn set_restore(
+    /// Stores the restores of tenants that this transaction has locked.
+    pub async fn set_restores(
         &mut self,
-        tenant: TenantId,
-        row: RestoreRow,
+        restores: &[(TenantId, RestoreRow)],
     ) -> Result<(), StoreError> {
+        let rows = || restores.iter().map(|(_, row)| row);
         self.run(sqlx::query!(
             r#"insert into tenant_restores (tenant_id, backup_id, scope, node_id, attempt_id, stage, status_after)
-            values ($1, $2, $3, $4, $5, $6, $7)
-            on conflict (tenant_id) do update set
-                backup_id = $2, scope = $3, node_id = $4, attempt_id = $5, stage = $6, status_after = $7"#,
-            tenant.as_bytes(),
-            row.backup.as_bytes(),
-            row.scope.as_str(),
-            row.node.to_string(),
-            row.attempt.as_bytes(),
-            row.stage.as_str(),
-            status_text(row.status_after)
+            select * from unnest($1::bytea[], $2::bytea[], $3::text[], $4::text[], $5::bytea[], $6::text[], $7::text[])
+            on conflict (tenant_id) do update set (backup_id, scope, node_id, attempt_id, stage, status_after) =
+                (excluded.backup_id, excluded.scope, excluded.node_id, excluded.attempt_id, excluded.stage, excluded.status_after)"#,
+            &Vec::from_iter(restores.iter().map(|(tenant, _)| tenant.as_bytes().to_vec())),
+            &Vec::from_iter(rows().map(|row| row.backup.as_bytes().to_vec())),
+            &Vec::from_iter(rows().map(|row| row.scope.as_str().to_owned())),
+            &Vec::from_iter(rows().map(|row| row.node.to_string())),
+            &Vec::from_iter(rows().map(|row| row.attempt.as_bytes().to_vec())),
+            &Vec::from_iter(rows().map(|row| row.stage.as_str().to_owned())),
+            &Vec::from_iter(rows().map(|row| status_text(row.status_after).to_owned()))
         ))
         .await?;
         Ok(())

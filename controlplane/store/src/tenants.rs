@@ -9,7 +9,9 @@ use tessera_tenancy::{
 };
 use time::OffsetDateTime;
 
-use crate::convert::{from_json, id_bytes, parsed, revision, signed, to_json, unsigned};
+use crate::convert::{
+    from_json, id_bytes, id_column, parsed, revision, signed, tenant_ids, to_json, unsigned,
+};
 use crate::error::StoreError;
 use crate::reserved_slugs::is_about_reserved_slug;
 use crate::store::Tx;
@@ -201,6 +203,28 @@ impl Tx {
         row.map(TenantRow::try_from).transpose()
     }
 
+    /// Those of these tenants that exist, held until the transaction ends.
+    pub async fn lock_tenants(
+        &mut self,
+        ids: &[TenantId],
+    ) -> Result<BTreeMap<TenantId, TenantRow>, StoreError> {
+        self.run(sqlx::query!(
+            "select from tenants where tenant_id = any($1) order by tenant_id for update",
+            &id_column(ids)
+        ))
+        .await?;
+        self.tenants_by_id(ids).await
+    }
+
+    /// Those of these tenants that exist.
+    pub async fn tenants_by_id(
+        &mut self,
+        ids: &[TenantId],
+    ) -> Result<BTreeMap<TenantId, TenantRow>, StoreError> {
+        let rows = self.tenants_with_ids(&id_column(ids)).await?;
+        Ok(rows.into_iter().map(|row| (row.id, row)).collect())
+    }
+
     /// Those of these tenants that exist, by slug.
     pub(crate) async fn tenants_with_ids(
         &mut self,
@@ -304,29 +328,85 @@ impl Tx {
 
     /// Records for the nodes what the tenant is now.
     pub async fn announce_tenant(&mut self, id: TenantId) -> Result<Revision, StoreError> {
-        let tenant = self.known_tenant(id).await?;
-        let quotas = self.quotas(id).await?;
-        let is_converting = tenant.status == TenantStatus::Suspended
-            && (self.resumes_after_conversion(id).await? || self.resumes_after_restore(id).await?);
-        let record = TenantRecord {
-            status: tenant.effective_status(),
-            slug: tenant.slug,
-            plan: tenant.plan,
-            limits: quotas.effective(),
-            settings: tenant.settings.for_nodes(),
-            is_converting,
+        self.announce_tenants(&[id]).await
+    }
+
+    /// The same for several tenants, at least one, in a fixed number of statements. Returns the revision of the first.
+    async fn announce_tenants(&mut self, ids: &[TenantId]) -> Result<Revision, StoreError> {
+        let (tenants, quotas) = (self.tenants_by_id(ids).await?, self.quotas_of(ids).await?);
+        let is_suspended = |tenant: &TenantRow| tenant.status == TenantStatus::Suspended;
+        let resuming = match tenants.values().any(is_suspended) {
+            true => self.resuming_by_themselves(ids).await?,
+            false => Vec::new(),
         };
-        let number = self.record(id, &ChangeBody::Tenant(record)).await?;
-        if quotas.integrations > 0 {
-            self.renew_assignments(id).await?;
+        let mut bodies = Vec::new();
+        for id in ids {
+            let known = tenants.get(id).zip(quotas.get(id));
+            let (tenant, quotas) = known.ok_or(StoreError::Corrupt("announced tenant"))?;
+            bodies.push([ChangeBody::Tenant(TenantRecord {
+                status: tenant.effective_status(),
+                slug: tenant.slug.clone(),
+                plan: tenant.plan.clone(),
+                limits: quotas.effective(),
+                settings: tenant.settings.clone().for_nodes(),
+                is_converting: is_suspended(tenant) && resuming.contains(id),
+            })]);
+        }
+        let changes = ids.iter().zip(&bodies).map(|(id, body)| (*id, &body[..]));
+        let first = self.record_for_tenants(&Vec::from_iter(changes)).await?;
+        for (id, quotas) in &quotas {
+            if quotas.integrations > 0 {
+                self.renew_assignments(*id).await?;
+            }
         }
         self.run(sqlx::query!(
-            "update tenants set config_revision = $2, defaults_revision = $2 where tenant_id = $1",
-            id.as_bytes(),
-            signed(number.0)?
+            "update tenants set config_revision = $2::bigint + array_position($1::bytea[], tenant_id) - 1,
+                defaults_revision = $2::bigint + array_position($1::bytea[], tenant_id) - 1
+            where tenant_id = any($1)",
+            &id_column(ids),
+            signed(first.0)?
         ))
         .await?;
-        Ok(number)
+        Ok(first)
+    }
+
+    /// Those of these tenants that become active when their restore or conversion ends.
+    async fn resuming_by_themselves(
+        &mut self,
+        ids: &[TenantId],
+    ) -> Result<Vec<TenantId>, StoreError> {
+        let found = sqlx::query_scalar!(
+            r#"select tenant_id as "id!" from tenant_conversions where tenant_id = any($1) and status_after = 'active'
+            union all
+            select tenant_id from tenant_restores where tenant_id = any($1) and status_after = 'active' and stage <> 'finished'"#,
+            &id_column(ids)
+        );
+        tenant_ids(&found.fetch_all(&mut *self.sql).await?)
+    }
+
+    /// Suspends or resumes tenants that this transaction has locked, and records the changes for the nodes.
+    pub async fn set_statuses(
+        &mut self,
+        wanted: &[(&TenantRow, TenantStatus)],
+    ) -> Result<(), StoreError> {
+        let changed = wanted
+            .iter()
+            .filter(|(tenant, status)| tenant.status != *status);
+        let (ids, statuses): (Vec<TenantId>, Vec<String>) = changed
+            .map(|(tenant, status)| (tenant.id, status_text(*status).to_owned()))
+            .unzip();
+        if ids.is_empty() {
+            return Ok(());
+        }
+        self.run(sqlx::query!(
+            "update tenants set status = ($2::text[])[array_position($1::bytea[], tenant_id)],
+                revision = nextval('resource_revisions'), updated_at = now()
+            where tenant_id = any($1)",
+            &id_column(&ids),
+            &statuses
+        ))
+        .await?;
+        self.announce_tenants(&ids).await.map(drop)
     }
 
     /// Announces some tenants whose record on nodes may lack a default. Returns whether there were any.
@@ -339,10 +419,9 @@ impl Tx {
             order by tenant_id limit $1 for update skip locked",
             ANNOUNCED_PER_STEP
         );
-        let ids = ids.fetch_all(&mut *self.sql).await?;
-        for id in &ids {
-            self.announce_tenant(TenantId::from_bytes(id_bytes(id)?))
-                .await?;
+        let ids = tenant_ids(&ids.fetch_all(&mut *self.sql).await?)?;
+        if !ids.is_empty() {
+            self.announce_tenants(&ids).await?;
         }
         Ok(!ids.is_empty())
     }

@@ -166,6 +166,16 @@ impl Auditor {
         tx.add_audit_entry(&self.entry(audit)).await
     }
 
+    /// The same for several entries.
+    pub(crate) async fn record_all(
+        &self,
+        tx: &mut Tx,
+        audits: Vec<Audit>,
+    ) -> Result<(), StoreError> {
+        let entries = audits.into_iter().map(|audit| self.entry(audit));
+        tx.add_audit_entries(&Vec::from_iter(entries)).await
+    }
+
     /// Writes an entry, as far as its budget allows.
     pub(crate) async fn record_charged(
         &self,

@@ -18,9 +18,15 @@ use crate::integrations::recovery;
 use crate::jobs::subscribing::subscribe_restored;
 use crate::random::random_bytes;
 use crate::request::audit::{Audit, Auditor};
-use crate::restoring::{commit, refuse_while_converting, refuse_while_restoring, set_status};
+use crate::restoring::{commit, refuse_while_converting, refuse_while_restoring};
 use crate::templates::recovery::{finish_restore, set_saved_tenant};
 use crate::time_limits::WAIT_LIMIT;
+
+/// The operation in the audit entry of a restore that begins.
+pub(super) const BEGIN: &str = "begin_restore";
+
+/// A locked tenant, and its restore.
+pub(super) type Restoring<'a> = (&'a TenantRow, RestoreRow);
 
 /// One `tessera restore`, and each that continues it.
 #[derive(Debug, Clone, Copy)]
@@ -78,41 +84,54 @@ pub(super) async fn begin(
             create(&mut tx, id, &wanted.tenant).await?,
         ),
     };
-    let attempt = suspend(
-        &mut tx,
-        auditor,
-        (&tenant, status),
-        Command::of(wanted),
-        node,
-    )
-    .await?;
-    commit(app, tx).await?;
-    Ok(attempt)
-}
-
-/// Begins or continues the restore of a locked tenant. `status`: what the tenant has if no restore has suspended it.
-pub(super) async fn suspend(
-    tx: &mut Tx,
-    auditor: &Auditor,
-    (tenant, status): (&TenantRow, TenantStatus),
-    command: Command,
-    node: NodeId,
-) -> Result<Attempt, ApiError> {
-    tx.set_view(View::Tenant(tenant.id)).await?;
-    refuse_while_converting(tx, tenant.id).await?;
-    let former = tx.unfinished_restore(tenant.id).await?;
+    tx.set_view(View::Tenant(id)).await?;
+    refuse_while_converting(&mut tx, id).await?;
+    let (command, former) = (Command::of(wanted), tx.unfinished_restore(id).await?);
     let row = next_attempt(former, command, node, status)?;
-    tx.set_restore(tenant.id, row).await?;
-    set_status(tx, tenant, TenantStatus::Suspended).await?;
+    suspend(&mut tx, &[(&tenant, row)]).await?;
     if former.is_none_or(|former| !command.has_begun(&former)) {
-        let auditor = auditor.for_operation("begin_restore");
-        auditor.record(tx, audit_of(tenant, &row)).await?;
+        record(&mut tx, auditor, BEGIN, &[(&tenant, row)]).await?;
     }
-    tracing::info!(tenant = %tenant.id, backup = %row.backup, %node, "a restore begins or continues");
+    commit(app, tx).await?;
     Ok(Attempt {
-        tenant: tenant.id,
+        tenant: id,
         id: row.attempt,
     })
+}
+
+/// Begins or continues the restores of locked tenants.
+pub(super) async fn suspend(tx: &mut Tx, restores: &[Restoring<'_>]) -> Result<(), ApiError> {
+    store(tx, restores, |_| TenantStatus::Suspended).await?;
+    for (tenant, row) in restores {
+        tracing::info!(tenant = %tenant.id, backup = %row.backup, node = %row.node, "a restore begins or continues");
+    }
+    Ok(())
+}
+
+async fn store(
+    tx: &mut Tx,
+    restores: &[Restoring<'_>],
+    status: fn(&RestoreRow) -> TenantStatus,
+) -> Result<(), ApiError> {
+    let rows = restores.iter().map(|(tenant, row)| (tenant.id, *row));
+    tx.set_restores(&Vec::from_iter(rows)).await?;
+    let statuses = restores.iter().map(|(tenant, row)| (*tenant, status(row)));
+    Ok(tx.set_statuses(&Vec::from_iter(statuses)).await?)
+}
+
+/// Writes an audit entry for each restore.
+pub(super) async fn record(
+    tx: &mut Tx,
+    auditor: &Auditor,
+    operation: &str,
+    restores: &[Restoring<'_>],
+) -> Result<(), ApiError> {
+    let audits = restores.iter().map(|(tenant, row)| {
+        let audit = Audit::of("backups", row.backup).in_tenant(tenant);
+        audit.after(&json!({"scope": row.scope}))
+    });
+    let auditor = auditor.for_operation(operation);
+    Ok(auditor.record_all(tx, audits.collect()).await?)
 }
 
 pub(super) async fn clear(app: &App, attempt: Attempt) -> Result<bool, ApiError> {
@@ -133,7 +152,7 @@ pub(super) async fn set_tenant(
     let (mut tx, tenant, row) = open(app, attempt).await?;
     if row.stage == RestoreStage::Clearing {
         let stage = RestoreStage::Loading;
-        tx.set_restore(tenant.id, RestoreRow { stage, ..row })
+        tx.set_restores(&[(tenant.id, RestoreRow { stage, ..row })])
             .await?;
         Box::pin(set_saved_tenant(&mut tx, &tenant, &saved)).await?;
     }
@@ -192,24 +211,25 @@ pub(super) async fn finish(app: &App, auditor: &Auditor, attempt: Attempt) -> Re
         (tx, tenant, row) = open(app, attempt).await?;
         tenant = Box::pin(finish_restore(app, &mut tx, tenant)).await?;
     }
-    resume(&mut tx, auditor, &tenant, row).await?;
+    resume(&mut tx, auditor, &[(&tenant, row)]).await?;
     commit(app, tx).await
 }
 
-/// Finishes the restore of a locked tenant, unless it is finished.
+/// Finishes the restores of locked tenants, unless they are finished.
 pub(super) async fn resume(
     tx: &mut Tx,
     auditor: &Auditor,
-    tenant: &TenantRow,
-    row: RestoreRow,
+    restores: &[Restoring<'_>],
 ) -> Result<(), ApiError> {
-    if row.stage == RestoreStage::Loading {
-        let stage = RestoreStage::Finished;
-        tx.set_restore(tenant.id, RestoreRow { stage, ..row })
-            .await?;
-        set_status(tx, tenant, row.status_after).await?;
-        let auditor = auditor.for_operation("finish_restore");
-        auditor.record(tx, audit_of(tenant, &row)).await?;
+    let stage = RestoreStage::Finished;
+    let loaded = restores
+        .iter()
+        .filter(|(_, row)| row.stage == RestoreStage::Loading);
+    let finished =
+        Vec::from_iter(loaded.map(|&(tenant, row)| (tenant, RestoreRow { stage, ..row })));
+    store(tx, &finished, |row| row.status_after).await?;
+    record(tx, auditor, "finish_restore", &finished).await?;
+    for (tenant, row) in &finished {
         tracing::info!(tenant = %tenant.id, backup = %row.backup, "a restore is finished");
     }
     Ok(())
@@ -325,7 +345,8 @@ async fn create(tx: &mut Tx, id: TenantId, saved: &SavedTenant) -> Result<Tenant
     Ok(tenant)
 }
 
-fn next_attempt(
+/// `status`: what the tenant has if no restore has suspended it.
+pub(super) fn next_attempt(
     former: Option<RestoreRow>,
     command: Command,
     node: NodeId,
@@ -351,11 +372,6 @@ fn next_attempt(
             status_after: former.map_or(status, |row| row.status_after),
         },
     })
-}
-
-fn audit_of(tenant: &TenantRow, restore: &RestoreRow) -> Audit {
-    let audit = Audit::of("backups", restore.backup).in_tenant(tenant);
-    audit.after(&json!({"scope": restore.scope}))
 }
 
 /// Begins a step: locks the tenant, and refuses if another attempt has begun since.

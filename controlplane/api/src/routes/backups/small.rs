@@ -11,7 +11,7 @@ use tessera_api_types::ErrorCode;
 use tessera_domain::backup_call::{
     QueueCursor, RestoreScope, SMALL_TENANTS_MAX, SmallData, SmallRestore, SmallTenant,
 };
-use tessera_store::{TenantRef, View};
+use tessera_store::{RestoreRow, View};
 use tessera_tenancy::backup::{BackupRequest, BackupResponse, SMALL_BYTES_MAX};
 use tessera_tenancy::{AttemptId, BackupId, NodeId, TenantId};
 
@@ -38,10 +38,10 @@ pub(super) async fn save(
     let whole = without_unfinished_restores(app, tenants).await?;
     let export = |tenant: &TenantId| forward(app, *tenant, node, BackupRequest::ExportSmall);
     let responses = join_all(whole.iter().map(export)).await;
-    let mut saved = Vec::new();
-    for (tenant, response) in whole.into_iter().zip(responses) {
+    let (configs, mut saved) = (app.store.saved_small_configs(&whole).await?, Vec::new());
+    for (config, response) in configs.into_iter().zip(responses) {
         if let Ok(BackupResponse::Small { file, base64 }) = response
-            && let Some(config) = app.store.saved_small_config(tenant).await?
+            && let Some(config) = config
             && serde_json::to_vec(&config).is_ok_and(|json| json.len() <= SMALL_BYTES_MAX)
         {
             saved.push(SmallTenant {
@@ -97,14 +97,11 @@ async fn without_unfinished_restores(
     app: &App,
     tenants: &[TenantId],
 ) -> Result<Vec<TenantId>, ApiError> {
-    let (mut tx, mut whole) = (app.store.begin(View::Platform).await?, Vec::new());
-    for tenant in tenants {
-        if tx.unfinished_restore(*tenant).await?.is_none() {
-            whole.push(*tenant);
-        }
-    }
+    let mut tx = app.store.begin(View::Platform).await?;
+    let restores = tx.restores(tenants).await?;
     tx.commit().await?;
-    Ok(whole)
+    let is_whole = |tenant: &TenantId| restores.get(tenant).is_none_or(RestoreRow::is_finished);
+    Ok(tenants.iter().copied().filter(is_whole).collect())
 }
 
 /// Writes the same entries as the single steps, before anything of the tenants leaves the control plane.
@@ -115,18 +112,18 @@ async fn record(
     saved: &[SmallTenant],
 ) -> Result<(), ApiError> {
     let mut tx = app.store.begin(View::Platform).await?;
-    for tenant in saved.iter().map(|saved| saved.config.tenant.id) {
-        let row = tx.tenant(&TenantRef::Id(tenant)).await?;
-        let row = row.ok_or_else(|| ApiError::no_such("tenant", &tenant.to_string()))?;
-        for (operation, audit) in [
-            ("back_up_data", Audit::of("backups", backup)),
-            ("back_up_configuration", Audit::named("backups")),
-        ] {
-            auditor
-                .for_operation(operation)
-                .record(&mut tx, audit.in_tenant(&row))
-                .await?;
-        }
+    let ids = Vec::from_iter(saved.iter().map(|saved| saved.config.tenant.id));
+    let tenants = tx.tenants_by_id(&ids).await?;
+    if let Some(deleted) = ids.iter().find(|id| !tenants.contains_key(id)) {
+        return Err(ApiError::no_such("tenant", &deleted.to_string()));
+    }
+    for (operation, audit) in [
+        ("back_up_data", Audit::of("backups", backup)),
+        ("back_up_configuration", Audit::named("backups")),
+    ] {
+        let audits = tenants.values().map(|row| audit.clone().in_tenant(row));
+        let auditor = auditor.for_operation(operation);
+        auditor.record_all(&mut tx, audits.collect()).await?;
     }
     Ok(tx.commit().await?)
 }
@@ -155,28 +152,21 @@ async fn suspend<'a>(
         backup: wanted.backup,
         scope: RestoreScope::Node,
     };
-    // All are locked before the first change takes the revision counter, for which whoever has locked a tenant waits.
-    let (mut tx, mut locked) = (app.store.begin(View::Platform).await?, Vec::new());
-    for data in checked {
-        if let Some(tenant) = tx.lock_tenant(data.tenant).await?
-            && tx.restore(tenant.id).await?.is_none()
-            && tx.integration_ids(tenant.id).await?.is_empty()
-        {
-            locked.push((data, tenant));
-        }
+    let ids = Vec::from_iter(checked.iter().map(|data| data.tenant));
+    let mut tx = app.store.begin(View::Platform).await?;
+    let mut locked = tx.lock_tenants(&ids).await?;
+    for unusual in tx.needing_single_steps(&ids).await? {
+        locked.remove(&unusual);
     }
-    let mut suspended = Vec::new();
-    for (data, tenant) in locked {
-        let attempt = restore::suspend(
-            &mut tx,
-            auditor,
-            (&tenant, tenant.status),
-            command,
-            wanted.node,
-        )
-        .await?;
-        suspended.push((data, attempt.id));
+    let (mut restores, mut suspended) = (Vec::new(), Vec::new());
+    for tenant in locked.values() {
+        let row = restore::next_attempt(None, command, wanted.node, tenant.status)?;
+        let data = checked.iter().find(|data| data.tenant == tenant.id);
+        suspended.extend(data.map(|data| (*data, row.attempt)));
+        restores.push((tenant, row));
     }
+    restore::record(&mut tx, auditor, restore::BEGIN, &restores).await?;
+    restore::suspend(&mut tx, &restores).await?;
     let change = tx.recorded();
     commit(app, tx).await?;
     if let Some(change) = change {
@@ -193,21 +183,16 @@ async fn resume(
     auditor: &Auditor,
     loaded: &[(TenantId, AttemptId)],
 ) -> Result<Vec<TenantId>, ApiError> {
-    let (mut tx, mut locked) = (app.store.begin(View::Platform).await?, Vec::new());
-    for (tenant, attempt) in loaded {
-        if let Some(tenant) = tx.lock_tenant(*tenant).await?
-            && let Some(row) = tx.restore(tenant.id).await?
-            && row.attempt == *attempt
-        {
-            locked.push((tenant, row));
-        }
-    }
-    for (tenant, row) in &locked {
-        tx.set_view(View::Tenant(tenant.id)).await?;
-        restore::resume(&mut tx, auditor, tenant, *row).await?;
-    }
+    let ids = Vec::from_iter(loaded.iter().map(|(tenant, _)| *tenant));
+    let mut tx = app.store.begin(View::Platform).await?;
+    let (locked, rows) = (tx.lock_tenants(&ids).await?, tx.restores(&ids).await?);
+    let current = Vec::from_iter(loaded.iter().filter_map(|(tenant, attempt)| {
+        let row = rows.get(tenant).filter(|row| row.attempt == *attempt)?;
+        Some((locked.get(tenant)?, *row))
+    }));
+    restore::resume(&mut tx, auditor, &current).await?;
     commit(app, tx).await?;
-    Ok(locked.iter().map(|(tenant, _)| tenant.id).collect())
+    Ok(current.iter().map(|(tenant, _)| tenant.id).collect())
 }
 
 fn check_count(tenants: usize) -> Result<(), ApiError> {
