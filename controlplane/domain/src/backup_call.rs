@@ -20,7 +20,7 @@ use crate::backup::{CredentialPage, CredentialsAfter, SavedTenant, SmallConfig};
 use crate::roster::ClusterOrder;
 
 /// Small tenants of one call. Other changes of the configuration wait while theirs are committed.
-pub const SMALL_TENANTS_MAX: usize = 16;
+pub const SMALL_TENANTS_MAX: usize = 32;
 
 /// One call. Those that name no answer are answered with null.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]

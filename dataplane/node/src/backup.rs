@@ -51,7 +51,7 @@ use records::Source;
 
 /// How long one request works on its job.
 const WORK_TIME: Duration = Duration::from_secs(1);
-/// Jobs at the same time: a restore has two calls with small tenants under way. Further ones wait.
+/// Jobs at the same time: the small tenants of one call of a restore. Further ones wait.
 const JOBS_MAX: usize = 32;
 /// After so long without a request, a job gives way to others. An export then ends: it keeps old pages in use.
 const IDLE_AFTER: Duration = Duration::from_secs(15);

@@ -23,6 +23,8 @@ use crate::eraser::{CONNECTIONS_END_MAX, rest_after};
 
 /// Pause before it looks again whether the tenant's connections have ended.
 const LOOK_PAUSE: Duration = Duration::from_millis(20);
+/// The first steps have no pause after them. They are all that a small tenant needs, and tenants that stay in step share their commits.
+const STEPS_WITHOUT_REST: u8 = 6;
 
 /// A job that replaces a suspended tenant's data with that of a file, step by step.
 pub(super) struct Load {
@@ -30,6 +32,8 @@ pub(super) struct Load {
     purpose: Purpose,
     input: Input,
     stage: Stage,
+    /// What is left of [`STEPS_WITHOUT_REST`].
+    steps_without_rest: u8,
     /// How far the dates in the file are ahead of the time of the stores.
     date_ahead_ms: i64,
 }
@@ -64,6 +68,7 @@ impl Load {
             purpose,
             input,
             stage: Stage::Preparing,
+            steps_without_rest: STEPS_WITHOUT_REST,
             date_ahead_ms,
         }
     }
@@ -124,7 +129,10 @@ impl Load {
                 return Ok(ControlFlow::Break(BackupResponse::Done));
             }
         };
-        rest_after(started).await;
+        match self.steps_without_rest.checked_sub(1) {
+            Some(left) => self.steps_without_rest = left,
+            None => rest_after(started).await,
+        }
         Ok(ControlFlow::Continue(()))
     }
 }

@@ -72,10 +72,7 @@ impl Restoring<'_> {
         let is_small =
             |entry: &&Entry| entry.line.is_some() && self.options.scope == RestoreScope::Node;
         let (small, others): (Vec<&Entry>, Vec<&Entry>) = tenants.iter().partition(is_small);
-        // While the nodes work for one half, the database can work for the other.
-        let (first, second) = small.split_at(small.len() / 2);
-        let (first, second) = tokio::join!(self.restore_small(first), self.restore_small(second));
-        let mut restored: Vec<Summary> = first?.into_iter().chain(second?).collect();
+        let mut restored = self.restore_small(&small).await?;
         let mut reader = self.backup.reader();
         for entry in others {
             restored.extend(self.restore_tenant(entry, &mut reader).await?);

@@ -31,6 +31,8 @@ use tenant::{Taken, Taking, finished_in};
 pub(super) const TENANTS_MAX: usize = 1_000_000;
 /// Calls about small tenants that are under way at once, so that the nodes, the control plane and its database all have work.
 const SMALL_CALLS_MAX: usize = 3;
+/// All those calls together must leave others some of the control plane's open requests to nodes.
+const TENANTS_PER_CALL: usize = SMALL_TENANTS_MAX / 2;
 
 /// What to back up.
 #[derive(Debug)]
@@ -182,7 +184,7 @@ async fn pack_small_tenants(taking: &Taking<'_>, tenants: &[TenantId]) -> anyhow
     for of_pack in missing.chunks(TENANTS_PER_PACK) {
         let mut pack = Pack::new(Pack::name_of(packs));
         let calls_at_once = of_pack
-            .chunks(SMALL_TENANTS_MAX)
+            .chunks(TENANTS_PER_CALL)
             .map(|of_call| taking.read_small(of_call));
         let mut responses = stream::iter(calls_at_once).buffered(SMALL_CALLS_MAX);
         while let Some(read) = responses.next().await {
