@@ -6,7 +6,8 @@ use tessera_domain::backup_call::{BackupCall, Restore, RestoreScope};
 use tessera_store::changes::CHANGES_KEPT;
 use tessera_store::{Store, Tx};
 use tessera_tenancy::{
-    BackupId, Change, ChangeBody, ChangeId, Frame, HistoryPoint, NodeId, Revision,
+    BackupId, Change, ChangeBody, ChangeId, Frame, HistoryPoint, NodeId, Revision, TenantId,
+    TenantStatus,
 };
 
 use crate::pruning::{committed, store};
@@ -167,4 +168,38 @@ async fn passwords_are_deleted_with_their_credential_and_with_their_tenant() {
     rig.delete("/v1/tenants/acme").expect(204).await;
     let is_purged = "select count(*) = 0 from credential_passwords";
     crate::postgres::wait_until(&mut rig.database.owner().await, is_purged).await;
+}
+
+#[tokio::test]
+async fn tenants_that_are_suspended_together_each_get_their_own_change_and_revision() {
+    let rig = Rig::start().await;
+    let mut ids: Vec<TenantId> = Vec::new();
+    for slug in ["c", "a", "b"].map(|letter| format!("tenant-{letter}")) {
+        rig.tenant(&slug).await;
+        let tenant = rig.get(&format!("/v1/tenants/{slug}")).expect(200).await;
+        ids.push(tenant.field("/id").parse().unwrap());
+    }
+    let (stays_active, store) = (ids[1], store(&rig).await);
+    committed(&store, async |tx| {
+        let locked = tx.lock_tenants(&ids).await?;
+        let wanted = ids.iter().map(|id| match *id == stays_active {
+            true => (&locked[id], TenantStatus::Active),
+            false => (&locked[id], TenantStatus::Suspended),
+        });
+        tx.set_statuses(&Vec::from_iter(wanted)).await
+    })
+    .await;
+    let told = "select body ->> 'slug' || ' ' || (body ->> 'status')
+        from tenants t join config_changes c on (c.tenant_id, c.revision) = (t.tenant_id, t.config_revision)
+        where body ->> 'slug' = slug and body ->> 'status' = status order by c.revision";
+    let mut owner = rig.database.owner().await;
+    let told = sqlx::query_scalar::<_, String>(told).fetch_all(&mut owner);
+    assert_eq!(
+        told.await.unwrap(),
+        [
+            "tenant-a active",
+            "tenant-c suspended",
+            "tenant-b suspended"
+        ]
+    );
 }
