@@ -120,13 +120,12 @@ impl Tx {
         tenants: &[TenantId],
     ) -> Result<BTreeMap<TenantId, QuotaRows>, StoreError> {
         let rows = sqlx::query!(
-            r#"select tenant_id as "tenant_id!", t.plan as "plan!", plan_version as "plan_version!", credential_count as "credential_count!",
-                quotas_revision as "quotas_revision!", quotas_config_revision as "quotas_config_revision!",
+            r#"select tenant_id, t.plan, plan_version, credential_count, quotas_revision, quotas_config_revision,
                 (select count(*) from integrations i where i.tenant_id = t.tenant_id) as "integrations!",
-                t.limits as "limits!", t.caps as "caps!", t.template_caps as "template_caps!", coalesce(f.limits, p.limits) as "granted!"
-            from tenants t join plans p on p.slug = t.plan
-            left join former_plan_versions f on (f.plan, f.version) = (t.plan, t.plan_version)
-            where tenant_id = any($1)"#,
+                t.limits, t.caps, t.template_caps,
+                coalesce((select f.limits from former_plan_versions f where (f.plan, f.version) = (t.plan, t.plan_version)),
+                    (select p.limits from plans p where p.slug = t.plan)) as "granted!"
+            from tenants t where tenant_id = any($1)"#,
             &id_column(tenants)
         );
         let mut found = BTreeMap::new();
