@@ -38,10 +38,16 @@ pub(super) async fn save(
     let whole = without_unfinished_restores(app, tenants).await?;
     let export = |tenant: &TenantId| forward(app, *tenant, node, BackupRequest::ExportSmall);
     let responses = join_all(whole.iter().map(export)).await;
-    let (configs, mut saved) = (app.store.saved_small_configs(&whole).await?, Vec::new());
-    for (config, response) in configs.into_iter().zip(responses) {
-        if let Ok(BackupResponse::Small { file, base64 }) = response
-            && let Some(config) = config
+    let (mut exported, mut files) = (Vec::new(), Vec::new());
+    for (tenant, response) in whole.into_iter().zip(responses) {
+        if let Ok(BackupResponse::Small { file, base64 }) = response {
+            exported.push(tenant);
+            files.push((file, base64));
+        }
+    }
+    let (configs, mut saved) = (app.store.saved_small_configs(&exported).await?, Vec::new());
+    for (config, (file, base64)) in configs.into_iter().zip(files) {
+        if let Some(config) = config
             && serde_json::to_vec(&config).is_ok_and(|json| json.len() <= SMALL_BYTES_MAX)
         {
             saved.push(SmallTenant {
