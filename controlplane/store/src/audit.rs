@@ -90,7 +90,7 @@ impl Tx {
         self.add_audit_entries(std::slice::from_ref(record)).await
     }
 
-    /// The same for several entries, in their order.
+    /// The same for several entries, in one statement.
     pub async fn add_audit_entries(&mut self, records: &[AuditRecord]) -> Result<(), StoreError> {
         fn column<'a, T>(records: &'a [AuditRecord], of: impl Fn(&'a AuditRecord) -> T) -> Vec<T> {
             records.iter().map(of).collect()

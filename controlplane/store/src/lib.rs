@@ -109,6 +109,7 @@ pub mod quotas;
 pub mod refused_connections;
 pub mod reports;
 pub mod reserved_slugs;
+mod restored_configuration;
 pub mod restores;
 pub mod second_factors;
 pub mod sign_up;
