@@ -32,6 +32,24 @@ tests:
 
   - interval: 1m
     input_series:
+      - { series: 'tessera_cluster_leases_lapsed_total{instance="a"}', values: "0+1x30" }
+      - { series: 'tessera_cluster_leases_lapsed_total{instance="b"}', values: "0 0 6x30" }
+    promql_expr_test:
+      - expr: *fired
+        eval_time: 8m
+        exp_samples: [{ labels: '{alertname="TesseraLeasesLapse", instance="a"}', value: 1 }]
+
+  - interval: 1m
+    input_series:
+      - { series: 'tessera_cluster_node_slow{instance="a"}', values: "1x30" }
+      - { series: 'tessera_cluster_node_slow{instance="b"}', values: "1 0x30" }
+    promql_expr_test:
+      - expr: *fired
+        eval_time: 7m
+        exp_samples: [{ labels: '{alertname="TesseraNodeSlow", instance="a"}', value: 1 }]
+
+  - interval: 1m
+    input_series:
       - { series: 'probe_success{instance="a", job="tessera-ready", component="control"}', values: "0x30" }
       - { series: 'probe_success{instance="b", job="tessera-ready", component="control"}', values: "0 1x30" }
     promql_expr_test:

@@ -26,6 +26,22 @@ groups:
           summary: The node {{ $labels.instance }} reaches a member only through another one.
           runbook: docs/alerts.md#tesseracallsrelayed
 
+      - alert: TesseraLeasesLapse
+        expr: increase(tessera_cluster_leases_lapsed_total[3m]) > 0
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: The node {{ $labels.instance }} pauses its devices again and again.
+          runbook: docs/alerts.md#tesseraleaseslapse
+
+      - alert: TesseraNodeSlow
+        expr: tessera_cluster_node_slow > 0
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: The node {{ $labels.instance }} is slow to reach the others.
+          runbook: docs/alerts.md#tesseranodeslow
+
       - alert: TesseraControlPlaneNotReady
         expr: probe_success{job="tessera-ready", component="control"} == 0
         for: 5m

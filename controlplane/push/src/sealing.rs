@@ -116,6 +116,7 @@ mod tests {
                 }
                 .into(),
                 is_converting: false,
+                organization: None,
             })),
             change(&ChangeBody::Credential {
                 id: CredentialId::from_bytes([255; 16]),

@@ -20,11 +20,10 @@ impl Tx {
         tenant: TenantId,
         bodies: &'a [ChangeBody],
     ) -> Result<Cow<'a, [ChangeBody]>, StoreError> {
-        if let Some(what) = bodies.iter().find_map(precedence::needs_login_rules) {
-            let is_allowed = sqlx::query_scalar!(r#"select tessera_has_login_rules() as "is!""#);
-            if !is_allowed.fetch_one(&mut *self.sql).await? {
-                return Err(StoreError::UpgradeNeeded(what));
-            }
+        if let Some(what) = bodies.iter().find_map(precedence::needs_login_rules)
+            && !self.has_level_7().await?
+        {
+            return Err(StoreError::UpgradeNeeded(what));
         }
         if bodies.iter().all(|body| registered_in(body).is_empty()) {
             return Ok(Cow::Borrowed(bodies));
@@ -33,6 +32,12 @@ impl Tx {
         let each = bodies.iter_mut().map(|body| (tenant, body));
         self.add_precedences(each.collect()).await?;
         Ok(Cow::Owned(bodies))
+    }
+
+    /// Whether nodes may store what that level has brought.
+    pub(crate) async fn has_level_7(&mut self) -> Result<bool, StoreError> {
+        let is_allowed = sqlx::query_scalar!(r#"select tessera_has_login_rules() as "is!""#);
+        Ok(is_allowed.fetch_one(&mut *self.sql).await?)
     }
 
     /// A certificate that has no row yet is about to get one in this transaction.

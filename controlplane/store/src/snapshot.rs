@@ -3,8 +3,8 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use tessera_tenancy::{
-    Change, ChangeBody, CredentialId, CredentialRecord, LimitValues, ObjectId, Policy,
-    SettingValues, TenantId, TenantRecord,
+    Change, ChangeBody, CredentialId, CredentialRecord, LimitValues, ObjectId, OrganizationId,
+    Policy, SettingValues, TenantId, TenantRecord,
 };
 
 use crate::changes::ConfigHeadRow;
@@ -103,6 +103,7 @@ impl SnapshotReader {
     async fn tenants(&mut self, after: &[u8], limit: u32) -> Result<Vec<Change>, StoreError> {
         let rows = sqlx::query!(
             r#"select tenant_id, slug, status, plan, plan_version, limits, caps, template_caps, settings,
+                case when (select tessera_has_login_rules()) then organization_id end as "organization_id?",
                 stopped_by_own_limit or stopped_by_organization as "is_stopped!",
                 tenant_id = any(array(select c.tenant_id from tenant_conversions c where status_after = 'active')) as "is_converting!"
             from tenants where tenant_id > $1 order by tenant_id limit $2"#,
@@ -126,6 +127,7 @@ impl SnapshotReader {
                 &from_json(row.caps, "caps")?,
                 &from_json(row.template_caps, "caps")?,
             ];
+            let organization = row.organization_id.as_deref().map(id_bytes).transpose()?;
             let record = TenantRecord {
                 slug: parsed(&row.slug, "slug")?,
                 status: effective_status(status_of(&row.status)?, row.is_stopped),
@@ -133,6 +135,7 @@ impl SnapshotReader {
                 plan: parsed(&row.plan, "plan")?,
                 settings: from_json::<SettingValues>(row.settings, "settings")?.for_nodes(),
                 is_converting: row.is_converting || self.restoring.contains(&row.tenant_id),
+                organization: organization.map(OrganizationId::from_bytes),
             };
             page.push(self.change(&row.tenant_id, ChangeBody::Tenant(record))?);
         }

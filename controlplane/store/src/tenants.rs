@@ -304,8 +304,7 @@ impl Tx {
         self.known_tenant(old.id).await
     }
 
-    /// Gives a tenant that this transaction has locked to an organization, or to none. Nodes do not know organizations,
-    /// so they get a change only if the move stops or resumes the tenant.
+    /// Gives a tenant that this transaction has locked to an organization, or to none.
     pub async fn move_tenant(
         &mut self,
         old: &TenantRow,
@@ -322,6 +321,7 @@ impl Tx {
             self.after_tenant_moved(old.id).await?;
             // Integrations share connections only within an organization.
             self.renew_assignments(old.id).await?;
+            self.announce_tenant(old.id).await?;
         }
         self.known_tenant(old.id).await
     }
@@ -339,6 +339,8 @@ impl Tx {
             true => self.resuming_by_themselves(ids).await?,
             false => Vec::new(),
         };
+        let has_organization = |tenant: &TenantRow| tenant.organization.is_some();
+        let withholds = tenants.values().any(has_organization) && !self.has_level_7().await?;
         let mut bodies = Vec::new();
         for id in ids {
             let known = tenants.get(id).zip(quotas.get(id));
@@ -350,6 +352,7 @@ impl Tx {
                 limits: quotas.effective(),
                 settings: tenant.settings.clone().for_nodes(),
                 is_converting: is_suspended(tenant) && resuming.contains(id),
+                organization: tenant.organization.filter(|_| !withholds),
             })]);
         }
         let changes = ids.iter().zip(&bodies).map(|(id, body)| (*id, &body[..]));
@@ -361,10 +364,12 @@ impl Tx {
         }
         self.run(sqlx::query!(
             "update tenants set config_revision = $2::bigint + array_position($1::bytea[], tenant_id) - 1,
-                defaults_revision = $2::bigint + array_position($1::bytea[], tenant_id) - 1
+                defaults_revision = $2::bigint + array_position($1::bytea[], tenant_id) - 1,
+                is_organization_withheld = $3 and organization_id is not null
             where tenant_id = any($1)",
             &id_column(ids),
-            signed(first.0)?
+            signed(first.0)?,
+            withholds
         ))
         .await?;
         Ok(first)
@@ -409,7 +414,7 @@ impl Tx {
         self.announce_tenants(&ids).await.map(drop)
     }
 
-    /// Announces some tenants whose record on nodes may lack a default. Returns whether there were any.
+    /// Announces some tenants whose record on nodes may lack a default, or their organization. Returns whether there were any.
     ///
     /// Those are the tenants that a migration has marked, and those that a control plane of the release before has announced last.
     pub async fn push_some_defaults(&mut self) -> Result<bool, StoreError> {
@@ -419,7 +424,15 @@ impl Tx {
             order by tenant_id limit $1 for update skip locked",
             ANNOUNCED_PER_STEP
         );
-        let ids = tenant_ids(&ids.fetch_all(&mut *self.sql).await?)?;
+        let mut ids = tenant_ids(&ids.fetch_all(&mut *self.sql).await?)?;
+        if ids.is_empty() {
+            let withheld = sqlx::query_scalar!(
+                "select tenant_id from tenants where is_organization_withheld and (select tessera_has_login_rules())
+                order by tenant_id limit $1 for update skip locked",
+                ANNOUNCED_PER_STEP
+            );
+            ids = tenant_ids(&withheld.fetch_all(&mut *self.sql).await?)?;
+        }
         if !ids.is_empty() {
             self.announce_tenants(&ids).await?;
         }

@@ -7,8 +7,8 @@ use tessera_shard::{Lane, MESSAGE_BYTES_MAX};
 const KIB: usize = 1024;
 const MIB: usize = 1024 * KIB;
 
-/// How long opening a connection may take.
-pub(crate) const CONNECT_MAX: Duration = Duration::from_secs(1);
+/// How long opening a connection may take. It needs three round trips.
+pub(crate) const CONNECT_MAX: Duration = Duration::from_secs(2);
 /// How long a failed connection is not tried again. Calls fail at once meanwhile.
 pub(crate) const RECONNECT_PAUSE: Duration = Duration::from_millis(100);
 /// How often the deadlines of all connections are checked.

@@ -60,6 +60,7 @@ fn config_changed(hosts: &[&str], change: impl Fn(&mut EventWebhook)) -> Config 
             limits: LimitValues::from_defaults(|defaults| defaults.free),
             settings: SettingValues::default(),
             is_converting: false,
+            organization: None,
         });
         [record, object].map(|body| Change {
             revision,

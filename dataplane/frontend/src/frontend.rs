@@ -283,6 +283,9 @@ fn assemble(services: Services, environment: Environment) -> FrontendState {
             .map(|limits| bounds_with_overdraft(&limits))
             .unwrap_or_default()
     });
+    let directory = Arc::clone(limits.directory());
+    dist.payers()
+        .find_with(move |tenant| directory.payer(tenant));
     let clock = Clock::start();
     FrontendState {
         publisher_rights: PublisherRights::new(services.config.clone()),
@@ -332,7 +335,11 @@ fn assemble(services: Services, environment: Environment) -> FrontendState {
 }
 
 async fn watch_delays(state: Arc<FrontendState>) {
-    let watching = state.throttle.watch(&state.metrics.tenants_throttled);
+    let watching = state
+        .throttle
+        .watch(&state.metrics.tenants_throttled, |tenant| {
+            state.limits.directory().payer(tenant)
+        });
     state.shutdown.run_until_cancelled(watching).await;
 }
 

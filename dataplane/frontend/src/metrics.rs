@@ -64,6 +64,8 @@ pub struct Metrics {
     pub connects_without_tenant: Counter,
     /// Valid CONNECT packets, by their version and the reason code of their answer.
     pub connect_attempts: ConnectCounts,
+    /// Leases of this node that were not renewed in time. Each range counts.
+    pub leases_lapsed: Counter,
     /// PUBLISH packets received.
     pub messages_received: Counter,
     /// Messages written to clients.

@@ -6,7 +6,7 @@ use std::sync::{Arc, Weak};
 use std::time::Instant;
 
 use parking_lot::RwLock;
-use tessera_tenancy::{TenantId, TenantRecord};
+use tessera_tenancy::{Payer, TenantId, TenantRecord};
 
 use crate::tenant::TenantLimits;
 
@@ -43,6 +43,13 @@ impl Directory {
     /// A tenant's limits. `None`: they were not set, or were removed or released.
     pub fn tenant(&self, tenant: TenantId) -> Option<Arc<TenantLimits>> {
         self.tenants.read().known.get(&tenant).map(Arc::clone)
+    }
+
+    /// Who owns a tenant. One that is not in use counts by itself.
+    pub fn payer(&self, tenant: TenantId) -> Payer {
+        let tenants = self.tenants.read();
+        let limits = tenants.known.get(&tenant);
+        limits.map_or(Payer::Tenant(tenant), |limits| limits.payer())
     }
 
     /// Adds a tenant, or changes what a known one may do. In force when this returns. Connections stay, and so
@@ -158,6 +165,7 @@ mod tests {
             limits: LimitValues::UNSET,
             settings: SettingValues::default(),
             is_converting: false,
+            organization: None,
         };
         directory.set(id, &record);
         let limits = directory.tenant(id).unwrap();

@@ -9,7 +9,7 @@ use std::sync::{Arc, OnceLock};
 
 use arc_swap::ArcSwap;
 use tessera_tenancy::{
-    LIMIT_COUNT, LimitCode, LimitValues, PlanSlug, TenantId, TenantRecord, TenantSettings,
+    LIMIT_COUNT, LimitCode, LimitValues, Payer, PlanSlug, TenantId, TenantRecord, TenantSettings,
 };
 
 use self::rates::Rates;
@@ -94,6 +94,11 @@ impl TenantLimits {
     /// Whose limits these are.
     pub const fn tenant(&self) -> TenantId {
         self.tenant
+    }
+
+    /// Who owns the tenant.
+    pub fn payer(&self) -> Payer {
+        Payer::of(self.tenant, self.terms.load().organization)
     }
 
     /// Grows with every change of the limits, the plan, the settings or the standing; never goes back.

@@ -4,7 +4,7 @@ use std::num::NonZeroU32;
 use std::time::Duration;
 
 use tessera_tenancy::{
-    LimitCode, LimitValues, PlanSlug, TenantRecord, TenantSettings, TenantStatus,
+    LimitCode, LimitValues, OrganizationId, PlanSlug, TenantRecord, TenantSettings, TenantStatus,
 };
 
 use crate::rate::Rate;
@@ -34,6 +34,7 @@ pub(crate) struct Terms {
     pub(crate) generation: u64,
     pub(crate) standing: TenantStanding,
     pub(crate) plan: PlanSlug,
+    pub(crate) organization: Option<OrganizationId>,
     pub(crate) limits: LimitValues,
     pub(crate) settings: TenantSettings,
     /// The value of each rate, enforced or observed.
@@ -58,6 +59,7 @@ impl Terms {
                 TenantStatus::Suspended => TenantStanding::Suspended,
             },
             plan: record.plan.clone(),
+            organization: record.organization,
             limits: limits.clone(),
             settings: record.settings.effective(),
             rates: TenantRate::ALL.map(|rate| {

@@ -118,6 +118,7 @@ impl Node {
             limits: LimitValues::from_defaults(|defaults| defaults.free),
             settings: SettingValues::default(),
             is_converting: false,
+            organization: None,
         };
         self.change(slug, ChangeBody::Tenant(record));
     }

@@ -599,6 +599,7 @@ fn first_member_info(
             .filter(|role| options.roles.contains(role))
             .collect(),
         zone: options.zone.clone(),
+        leads_by_layout: true,
         dedicated_to: options.dedicated_to,
         reassignments: former
             .map(|former| former.reassignments)

@@ -151,7 +151,7 @@ impl NodeMetrics {
         ]
     }
 
-    fn cluster_gauges(&self) -> [(&'static str, &'static str, i64); 7] {
+    fn cluster_gauges(&self) -> [(&'static str, &'static str, i64); 8] {
         let layout = self
             .cluster
             .as_ref()
@@ -173,6 +173,11 @@ impl NodeMetrics {
                 "tessera_cluster_members_relayed",
                 "members of the cluster that this node reaches only through another one",
                 number(relayed.count()),
+            ),
+            (
+                "tessera_cluster_node_slow",
+                "1: this node is slow to reach the others while they are not, so it lets them lead",
+                self.engine.is_slow().into(),
             ),
             (
                 "tessera_cluster_slots_reassigned",
@@ -267,7 +272,7 @@ impl NodeMetrics {
         ]
     }
 
-    fn counters(&self) -> [(&'static str, &'static str, u64); 11] {
+    fn counters(&self) -> [(&'static str, &'static str, u64); 12] {
         let metrics = &self.frontend;
         [
             (
@@ -284,6 +289,11 @@ impl NodeMetrics {
                 "tessera_mqtt_connects_without_tenant_total",
                 "connections refused because they named no tenant that exists",
                 metrics.connects_without_tenant.get(),
+            ),
+            (
+                "tessera_cluster_leases_lapsed_total",
+                "times that this node had to pause the devices of a range, because its lease was not renewed in time",
+                metrics.leases_lapsed.get(),
             ),
             (
                 "tessera_events_dropped_total",

@@ -83,6 +83,8 @@ struct State {
     cut: BTreeSet<(NodeId, NodeId)>,
     /// Requests from the first node to the second, on this lane, take so much longer.
     slow_lanes: Vec<((NodeId, NodeId, Lane), Duration)>,
+    /// All messages from and to these nodes take so much longer. Between two of them, the longer time counts.
+    slow_nodes: BTreeMap<NodeId, Duration>,
     sent: u64,
     answered: u64,
     /// The latest sent of the requests that arrived, by sender and receiver.
@@ -110,6 +112,7 @@ impl SimNet {
             up: BTreeMap::new(),
             cut: BTreeSet::new(),
             slow_lanes: Vec::new(),
+            slow_nodes: BTreeMap::new(),
             sent: 0,
             answered: 0,
             arrived: BTreeMap::new(),
@@ -198,6 +201,11 @@ impl SimNet {
         self.0.state.lock().cut.clear();
     }
 
+    /// From now on, a round trip between this node and any other takes so much longer.
+    pub(crate) fn slow_down(&self, node: NodeId, round_trip: Duration) {
+        self.0.state.lock().slow_nodes.insert(node, round_trip / 2);
+    }
+
     /// From now on only the requests on these lanes take longer, each from one node to another.
     #[cfg(test)]
     pub(crate) fn set_slow_lanes(
@@ -281,7 +289,7 @@ impl SimNet {
         }
         let numbers = [way.to.0, way.from.0, number, hash_bytes(answer)];
         self.0.journal.note("answer", &numbers);
-        state.delay(&self.0.journal)
+        state.delay(way, &self.0.journal)
     }
 
     /// Sends a request. Returns the delay of each copy that will arrive.
@@ -298,11 +306,11 @@ impl SimNet {
         if let Some(observer) = &self.0.observer {
             observer.sent(request);
         }
-        let mut copies: Vec<_> = state.delay(&self.0.journal).into_iter().collect();
+        let mut copies: Vec<_> = state.delay(way, &self.0.journal).into_iter().collect();
         let doubled_per_mille = state.faults.doubled_per_mille;
         if !copies.is_empty() && state.rng.chance(doubled_per_mille) {
             self.0.journal.count(FaultKind::MessageDoubled);
-            copies.extend(state.delay(&self.0.journal));
+            copies.extend(state.delay(way, &self.0.journal));
         }
         (number, copies)
     }
@@ -324,7 +332,7 @@ struct Way {
 
 impl State {
     /// How long the next message takes; `None` if it is lost.
-    fn delay(&mut self, journal: &Journal) -> Option<Duration> {
+    fn delay(&mut self, way: &Way, journal: &Journal) -> Option<Duration> {
         let faults = self.faults;
         if self.rng.chance(faults.lost_per_mille) {
             journal.count(FaultKind::MessageLost);
@@ -341,7 +349,8 @@ impl State {
         if delay >= DELAYED {
             journal.count(FaultKind::MessageDelayed);
         }
-        Some(delay)
+        let [from, to] = [way.from, way.to].map(|node| self.slow_nodes.get(&node).copied());
+        Some(delay + from.max(to).unwrap_or_default())
     }
 }
 

@@ -14,6 +14,7 @@ mod full_tenants;
 mod qos2_bursts;
 mod retained;
 mod returning_nodes;
+mod slow_links;
 mod spread;
 mod spread_races;
 mod usage_reports;

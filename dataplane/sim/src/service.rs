@@ -71,7 +71,7 @@ mod presence;
 mod run;
 pub(crate) mod streams;
 pub(crate) mod tenants;
-mod topology;
+pub(crate) mod topology;
 pub(crate) mod world;
 
 pub(crate) use outcome::run_with_faults;

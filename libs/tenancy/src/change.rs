@@ -18,7 +18,7 @@ use std::collections::BTreeMap;
 use serde::{Deserialize, Serialize};
 
 use crate::history::{ChangeId, Revision, TimelineId};
-use crate::ids::{CredentialId, ObjectId, TenantId};
+use crate::ids::{CredentialId, ObjectId, OrganizationId, TenantId};
 use crate::limits::LimitValues;
 use crate::login::{CertificateFingerprint, PasswordHash, ScramKeys};
 use crate::names::{DeviceUsername, PlanSlug, TenantSlug};
@@ -58,6 +58,9 @@ pub struct TenantRecord {
     /// It is suspended only until it has become spread, or is restored.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub is_converting: bool,
+    /// See [`Payer`](crate::Payer). Never set below [`ClusterLevel::FAIR_ORGANIZATIONS`](crate::ClusterLevel::FAIR_ORGANIZATIONS).
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub organization: Option<OrganizationId>,
 }
 
 /// A device credential, as the data plane needs it.
@@ -291,6 +294,7 @@ mod tests {
                     .with(LimitCode::PublishesPerSecond, Some(100)),
                 settings: SettingValues::default(),
                 is_converting: false,
+                organization: None,
             }),
         };
         PushEnvelope {

@@ -17,6 +17,10 @@ impl ClusterLevel {
     /// Registrations have a [`Precedence`](crate::Precedence), policies name client identifiers, and issuers name the claims for
     /// audience and tenant.
     pub const LOGIN_RULES: Self = Self(7);
+    /// The record of a tenant names its organization.
+    pub const FAIR_ORGANIZATIONS: Self = Self(7);
+    /// A node session can have a long lease, and a leader can be asked to hold a batch until its next commit.
+    pub const PACE_AND_LONG_LEASES: Self = Self(7);
     /// The highest level that this version knows.
     pub const LATEST: Self = Self(7);
 }

@@ -66,6 +66,7 @@ mod cluster_request;
 mod event_cursor;
 mod hex;
 mod key_file;
+mod payer;
 mod precedence;
 mod response_size;
 mod spread;
@@ -103,6 +104,7 @@ pub use node_request::{
     RequestPoll, ResponseEnvelope, SubscriptionPage, client_order,
 };
 pub use object::{ObjectType, TenantObject};
+pub use payer::Payer;
 pub use policy::{
     Action, Effect, NamedValues, Policy, PolicyError, Statement, Statements, TopicFault, Variable,
     VariableSource, VariableValues, Verdict, filter_covers,

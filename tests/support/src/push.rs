@@ -102,6 +102,7 @@ pub fn tenant_record(slug: &str, plan: &str, limits: LimitValues) -> TenantRecor
         limits,
         settings: TenantSettings::default().into(),
         is_converting: false,
+        organization: None,
     }
 }
 

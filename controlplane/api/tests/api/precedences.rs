@@ -166,3 +166,19 @@ async fn nodes_get_nothing_new_until_the_level_has_risen() {
     assert_eq!(precedence(&node.change().await.body).unwrap().since, 0);
     rig.put(policy, &bound).expect(201).await;
 }
+
+#[tokio::test]
+async fn nodes_learn_the_organization_of_a_tenant_as_soon_as_they_can_store_it() {
+    let rig = Rig::start().await;
+    be_at_level(&rig, ClusterLevel::FLOOR).await;
+    rig.tenant_of(&rig.organization("corp").await, "acme").await;
+    let organization = |body| crate::registry::record(body).organization;
+    let mut node = Node::open(&rig, 7, None, 0).await;
+    assert_eq!(organization(node.snapshot().await.1.remove(0).body), None);
+
+    be_at_level(&rig, ClusterLevel::FAIR_ORGANIZATIONS).await;
+    let told = organization(node.change().await.body);
+    assert!(told.is_some());
+    let (_, mut snapshot) = Node::open(&rig, 8, None, 0).await.snapshot().await;
+    assert_eq!(organization(snapshot.remove(0).body), told);
+}

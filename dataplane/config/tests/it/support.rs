@@ -32,6 +32,7 @@ pub(crate) fn tenant(slug: &str) -> TenantRecord {
         limits: LimitValues::from_defaults(|plan| plan.free),
         settings: SettingValues::default(),
         is_converting: false,
+        organization: None,
     }
 }
 

@@ -18,8 +18,8 @@ use crate::outbox::EndReason;
 use crate::peers::{Peers, Request, Response};
 use crate::state::FrontendState;
 
-/// How long a request for renewals may take. A later grant would leave nothing of the lease.
-const RENEWAL_MAX: Duration = Duration::from_millis(700);
+/// How long a request for renewals may take. A later grant would leave little even of a long lease.
+const RENEWAL_MAX: Duration = Duration::from_secs(2);
 /// How often the front end looks for sessions that it or another node has lost.
 const LOSS_CHECK_EVERY: Duration = Duration::from_millis(500);
 /// How long a front end that stops tries to end its sessions. Enough for a change of leader on a busy machine.
@@ -34,6 +34,7 @@ pub(crate) fn keep_sessions(state: &Arc<FrontendState>, peers: &Peers) {
     let (tasks, own) = (&state.tasks, || Arc::clone(state));
     tasks.spawn(enter_shards(own()));
     tasks.spawn(keep_routes_current(own()));
+    tasks.spawn(keep_lease_lengths(own()));
     tasks.spawn(follow_losses(own()));
     // A lease is short, so nothing that it depends on may wait behind devices.
     let urgent = state.environment.cluster_threads.clone();
@@ -92,6 +93,12 @@ async fn keep_routes_current(state: Arc<FrontendState>) {
     state.shutdown.run_until_cancelled(keeping).await;
 }
 
+/// Takes long leases while renewals are slow, until shutdown.
+async fn keep_lease_lengths(state: Arc<FrontendState>) {
+    let keeping = state.dist.keep_lease_lengths();
+    state.shutdown.run_until_cancelled(keeping).await;
+}
+
 /// Tells dist of the nodes whose process seems to have ended, until shutdown.
 async fn note_gone_nodes(state: Arc<FrontendState>, mut reports: GoneReports) {
     while let Some(Some(gone)) = state.shutdown.run_until_cancelled(reports.next()).await {
@@ -138,8 +145,13 @@ async fn renew_with(
     )
     .await;
     let outcomes = outcomes.ok().flatten().unwrap_or_default();
+    let outcomes = outcomes
+        .into_iter()
+        .chain(std::iter::repeat(RenewalOutcome::NotGranted));
     for (renewal, outcome) in renewals.into_iter().zip(outcomes) {
-        state.dist.note_renewal(renewal, outcome, sent);
+        if state.dist.note_renewal(renewal, outcome, sent) {
+            state.metrics.leases_lapsed.add(1);
+        }
     }
 }
 

@@ -2,11 +2,12 @@
 //!
 //! Turns keep the runtime's own queue short. But if all cores are busy, a thread also waits for the operating system,
 //! and a tenant with thousands of small clients never needs a permit. So a task checks whether it is woken in time. If
-//! not, [`control`] bounds the work per second of busy tenants, and their connections rest between reads.
+//! not, [`control`] bounds the work per second of busy tenants and of their payers (`shares`), and their connections rest between reads.
 //!
 //! Work is counted in the units of `connection::turn`. One is about a microsecond.
 
 mod control;
+mod shares;
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -14,12 +15,13 @@ use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::Duration;
 
 use parking_lot::Mutex;
-use tessera_tenancy::TenantId;
+use tessera_tenancy::{Payer, TenantId};
 use tokio::runtime::Handle;
 use tokio::sync::{Notify, Semaphore};
 use tokio::time::{Instant, sleep_until, timeout};
 
-use self::control::{Check, Control};
+use self::control::Check;
+use self::shares::Shares;
 use crate::metrics::Gauge;
 
 /// Time between two checks. There are none while no tenant does anything.
@@ -86,9 +88,13 @@ impl Throttle {
     }
 
     /// Checks for ever. `throttled_count` shows how many tenants are throttled.
-    pub(crate) async fn watch(&self, throttled_count: &Gauge) {
+    pub(crate) async fn watch(
+        &self,
+        throttled_count: &Gauge,
+        payer_of: impl Fn(TenantId) -> Payer,
+    ) {
         let workers = Handle::current().metrics().num_workers() as u64;
-        let mut control = Control::new(workers * RATE_MIN_PER_WORKER);
+        let mut shares = Shares::new(workers * RATE_MIN_PER_WORKER);
         let (mut throttled, mut checks) = (BTreeMap::new(), Checks::new());
         loop {
             if throttled.is_empty() {
@@ -99,13 +105,14 @@ impl Throttle {
             let (took, is_late) = checks.next().await;
             let active = std::mem::take(&mut *self.active.lock());
             let work: Vec<_> = active.iter().map(|work| work.take_units()).collect();
-            control.take(&Check {
+            let check = Check {
                 took,
                 is_late,
                 work: &work,
-            });
+            };
+            shares.take(&check, &payer_of);
             throttled.extend(active.into_iter().map(|work| (work.tenant, work)));
-            throttled.retain(|tenant, work| work.set_rate_max(control.rate_max_of(*tenant)));
+            throttled.retain(|tenant, work| work.set_rate_max(shares.rate_max_of(*tenant)));
             throttled_count.set(throttled.len());
         }
     }
@@ -229,7 +236,7 @@ mod tests {
         let working = async { [checks_in_a_second(5).await, checks_in_a_second(1_000).await] };
         tokio::select! {
             biased;
-            () = throttle.watch(&count) => unreachable!(),
+            () = throttle.watch(&count, Payer::Tenant) => unreachable!(),
             [quiet, busy] = working => assert!(quiet <= 5 && busy >= 90, "{quiet}, {busy}"),
         }
     }
@@ -255,7 +262,7 @@ mod tests {
             assert_eq!((throttle.add(&busy, 0), count.get()), (false, 0));
         };
         tokio::select! {
-            () = throttle.watch(&count) => {}
+            () = throttle.watch(&count, Payer::Tenant) => {}
             () = working => {}
         }
     }

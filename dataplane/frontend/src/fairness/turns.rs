@@ -2,13 +2,13 @@
 //!
 //! The runtime runs tasks that are ready one after the other. If a hundred publishers always have more to send, a client
 //! with a single message would wait for a turn of each. So a busy connection needs a permit for its next turn, and there
-//! are only a few. Whoever finds none waits here, and tenants are served in turns.
+//! are only a few. Whoever finds none waits here, and payers are served in turns, and so are the tenants of each.
 
 use std::collections::{HashMap, VecDeque};
 use std::sync::Arc;
 
 use parking_lot::Mutex;
-use tessera_tenancy::TenantId;
+use tessera_tenancy::{Payer, TenantId};
 use tokio::runtime::Handle;
 use tokio::sync::oneshot;
 
@@ -24,8 +24,10 @@ struct State {
     free: usize,
     /// Who waits, by tenant, in the order in which they came.
     waiting: HashMap<TenantId, VecDeque<oneshot::Sender<TurnPermit>>>,
-    /// The tenants of `waiting`. The first one has the next turn.
-    next: VecDeque<TenantId>,
+    /// The tenants of `waiting`, by payer. The first one has its payer's next turn.
+    tenants: HashMap<Payer, VecDeque<TenantId>>,
+    /// These payers. The first one has the next turn.
+    next: VecDeque<Payer>,
 }
 
 /// The right to one turn. It ends when this is dropped. Do not hold it while waiting for anything.
@@ -43,13 +45,14 @@ impl TurnScheduler {
         Self(Arc::new(Mutex::new(State {
             free,
             waiting: HashMap::new(),
+            tenants: HashMap::new(),
             next: VecDeque::new(),
         })))
     }
 
     /// Waits for a permit, then until all tasks that are ready now have run.
-    pub(crate) async fn enter(&self, tenant: TenantId) -> TurnPermit {
-        let waits = self.0.lock().take_or_wait(tenant);
+    pub(crate) async fn enter(&self, payer: Payer, tenant: TenantId) -> TurnPermit {
+        let waits = self.0.lock().take_or_wait(payer, tenant);
         let permit = match waits {
             None => TurnPermit(self.clone()),
             // A sender is dropped only together with `self`.
@@ -64,23 +67,48 @@ impl TurnScheduler {
 
 impl State {
     /// `None`: a permit was free, and is taken now.
-    fn take_or_wait(&mut self, tenant: TenantId) -> Option<oneshot::Receiver<TurnPermit>> {
+    fn take_or_wait(
+        &mut self,
+        payer: Payer,
+        tenant: TenantId,
+    ) -> Option<oneshot::Receiver<TurnPermit>> {
         if self.free > 0 {
             self.free -= 1;
             return None;
         }
         let (sender, granted) = oneshot::channel();
         let of_tenant = self.waiting.entry(tenant).or_default();
-        if of_tenant.is_empty() {
-            self.next.push_back(tenant);
-        }
         of_tenant.push_back(sender);
+        if of_tenant.len() == 1 {
+            self.line_up(payer, tenant);
+        }
         Some(granted)
+    }
+
+    fn line_up(&mut self, payer: Payer, tenant: TenantId) {
+        let of_payer = self.tenants.entry(payer).or_default();
+        if of_payer.is_empty() {
+            self.next.push_back(payer);
+        }
+        of_payer.push_back(tenant);
+    }
+
+    /// Takes the tenant whose turn is next out of the line.
+    fn next_tenant(&mut self) -> Option<(Payer, TenantId)> {
+        let payer = self.next.pop_front()?;
+        let of_payer = self.tenants.get_mut(&payer)?;
+        let tenant = of_payer.pop_front()?;
+        if of_payer.is_empty() {
+            self.tenants.remove(&payer);
+        } else {
+            self.next.push_back(payer);
+        }
+        Some((payer, tenant))
     }
 
     /// Whose turn is next. `None`: nobody waits, and the permit is free again.
     fn next(&mut self) -> Option<oneshot::Sender<TurnPermit>> {
-        while let Some(tenant) = self.next.pop_front() {
+        while let Some((payer, tenant)) = self.next_tenant() {
             let Some(of_tenant) = self.waiting.get_mut(&tenant) else {
                 continue;
             };
@@ -90,7 +118,7 @@ impl State {
             if of_tenant.is_empty() {
                 self.waiting.remove(&tenant);
             } else {
-                self.next.push_back(tenant);
+                self.line_up(payer, tenant);
             }
             if next.is_some() {
                 return next;
@@ -120,13 +148,30 @@ mod tests {
     const A: TenantId = TenantId::from_bytes([1; 16]);
     const B: TenantId = TenantId::from_bytes([2; 16]);
 
+    #[test]
+    fn a_tenant_waits_for_one_turn_of_a_company_however_many_tenants_that_has() {
+        let turns = TurnScheduler::with_permits(0);
+        let company = Payer::Organization(tessera_tenancy::OrganizationId::from_bytes([1; 16]));
+        let mut state = turns.0.lock();
+        let tenants = [10, 11, 12].map(|byte| TenantId::from_bytes([byte; 16]));
+        for tenant in tenants {
+            state.take_or_wait(company, tenant);
+        }
+        state.take_or_wait(Payer::Tenant(A), A);
+        let order = std::iter::from_fn(|| state.next_tenant()).map(|(_, tenant)| tenant);
+        assert_eq!(
+            Vec::from_iter(order),
+            [tenants[0], A, tenants[1], tenants[2]]
+        );
+    }
+
     #[tokio::test]
     async fn tenants_take_turns_however_many_of_one_wait() {
         let turns = TurnScheduler::with_permits(1);
-        let mut permit = Some(turns.enter(A).await);
+        let mut permit = Some(turns.enter(Payer::Tenant(A), A).await);
         let mut waiting = Vec::new();
         for (name, tenant) in [("a1", A), ("a2", A), ("a3", A), ("b1", B), ("b2", B)] {
-            let mut entering = Box::pin(turns.enter(tenant));
+            let mut entering = Box::pin(turns.enter(Payer::Tenant(tenant), tenant));
             assert!((&mut entering).now_or_never().is_none());
             waiting.push((name, entering));
         }

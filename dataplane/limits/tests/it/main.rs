@@ -40,6 +40,7 @@ fn record(connections: Option<u64>, publishes: Option<u64>) -> TenantRecord {
             .with(LimitCode::PublishesPerSecond, publishes),
         settings: SettingValues::default(),
         is_converting: false,
+        organization: None,
     }
 }
 

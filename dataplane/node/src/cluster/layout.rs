@@ -73,7 +73,8 @@ impl DownTimes {
                 state,
                 is_reachable: member.is_reachable,
                 roles: if is_gone { Vec::new() } else { info.roles },
-                may_lead: matches!(info.disk, Disk::Ok | Disk::NearlyFull),
+                may_lead: matches!(info.disk, Disk::Ok | Disk::NearlyFull) && !info.is_slow,
+                leads_by_layout: info.leads_by_layout,
                 ready,
                 in_use: if is_gone {
                     PlacementGroups::NONE

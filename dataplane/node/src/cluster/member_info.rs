@@ -66,6 +66,12 @@ pub(super) struct MemberInfo {
     #[serde(rename = "tenant", skip_serializing_if = "Option::is_none")]
     pub(super) dedicated_to: Option<TenantId>,
     pub(super) disk: Disk,
+    /// See [`Engine::is_slow`](tessera_shard::Engine::is_slow).
+    #[serde(rename = "slow", skip_serializing_if = "std::ops::Not::not")]
+    pub(super) is_slow: bool,
+    /// See [`NodePlacement::leads_by_layout`](tessera_shard::NodePlacement::leads_by_layout).
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    pub(super) leads_by_layout: bool,
     /// See [`NodePlacement::ready`](tessera_shard::NodePlacement::ready).
     pub(super) ready: Slots,
     /// See [`NodePlacement::in_use`](tessera_shard::NodePlacement::in_use).
@@ -195,6 +201,8 @@ pub(super) mod tests {
             is_ephemeral: true,
             remote_stores: StoreKind::ALL.to_vec(),
             disk: Disk::NearlyFull,
+            is_slow: true,
+            leads_by_layout: true,
             ready: Slots::ALL,
             in_use: Slots::ALL,
             separated: Some([Slots::ALL; 2]),

@@ -163,20 +163,27 @@ impl Serving {
         }
     }
 
-    fn tell_others(&self, in_use: PlacementGroups, is_slow: bool) {
+    fn tell_others(&self, in_use: PlacementGroups, has_slow_disk: bool) {
         let ready = self.ready_groups();
         let is_damaged = self.engine.damage().found().is_some();
         let disk = match *self.engine.disk_state().borrow() {
             _ if is_damaged => Disk::Damaged,
             DiskState::Full => Disk::Full,
-            DiskState::Normal | DiskState::High if is_slow => Disk::Slow,
+            DiskState::Normal | DiskState::High if has_slow_disk => Disk::Slow,
             DiskState::High => Disk::NearlyFull,
             DiskState::Normal => Disk::Ok,
         };
-        let replaced = self.replaced_members();
+        let (replaced, is_slow) = (self.replaced_members(), self.engine.is_slow());
+        match (self.info.get().is_slow, is_slow) {
+            (false, true) => tracing::warn!(
+                "this node is slow to reach the others, so it lets them lead: check its network and its share of the processor"
+            ),
+            (true, false) => tracing::warn!("this node is not slow any more"),
+            (true, true) | (false, false) => {}
+        }
         self.info.change(|info| {
             info.set_groups(ready, in_use);
-            (info.disk, info.replaced) = (disk, replaced);
+            (info.disk, info.is_slow, info.replaced) = (disk, is_slow, replaced);
         });
     }
 

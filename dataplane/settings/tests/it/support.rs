@@ -62,6 +62,7 @@ fn record(slug: &str) -> TenantRecord {
         limits: LimitValues::from_defaults(|plan| plan.free),
         settings: SettingValues::default(),
         is_converting: false,
+        organization: None,
     }
 }
 

@@ -3,6 +3,7 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::sync::atomic::AtomicBool;
+use std::time::Duration;
 
 use parking_lot::Mutex;
 use tessera_tenancy::NodeId;
@@ -96,6 +97,13 @@ impl Environment {
             if !cuts.contains_key(&(to, from)) {
                 self.streams.reset(from, to);
             }
+        }
+    }
+
+    /// See [`SimNet::slow_down`].
+    pub(crate) fn slow_down(&self, node: NodeId, round_trip: Duration) {
+        for net in [&self.shards, &self.peers, &self.relays, &self.configs] {
+            net.slow_down(node, round_trip);
         }
     }
 

@@ -62,7 +62,7 @@ pub(crate) fn cut_as_planned(world: &Arc<World>, pair: PairCut) -> Option<Instan
     cut(world, pair.ways(), lasts)
 }
 
-/// Returns when the fault ends, if it is a cut.
+/// Returns when the fault ends, if it is one of the network.
 fn happen(world: &Arc<World>, fault: Fault, rng: &mut Rng) -> Option<Instant> {
     let node = Arc::clone(rng.pick(&world.members()));
     let down = down_for(rng);
@@ -91,6 +91,7 @@ fn happen(world: &Arc<World>, fault: Fault, rng: &mut Rng) -> Option<Instant> {
         }
         Fault::CutOneWay | Fault::CutBothWays | Fault::CutPair => return part(world, fault, rng),
         Fault::Split => split(world, rng),
+        Fault::SlowLinks => return Some(slow_down(world, node.id, rng)),
         Fault::ReportGone => return report_gone(world, node.id, rng),
     }
     None
@@ -127,6 +128,28 @@ fn report_gone(world: &Arc<World>, node: NodeId, rng: &mut Rng) -> Option<Instan
         .report_gone(node, |other| told.contains(&other));
     let is_cut = rng.chance(500);
     is_cut.then(|| cut_between(world, (&[node], &told), Fault::CutBothWays, rng))?
+}
+
+/// Slows the links of a node, or of all. Returns when that ends.
+fn slow_down(world: &Arc<World>, node: NodeId, rng: &mut Rng) -> Instant {
+    let (round_trip, lasts) = (rng.millis(100, 600), rng.millis(1_000, CUT_MS_MAX));
+    let mut nodes = Vec::from_iter(world.nodes.iter().map(|one| one.id));
+    if rng.chance(500) {
+        nodes = vec![node];
+    }
+    let env = Arc::clone(&world.env);
+    env.journal.count(FaultKind::MessageDelayed);
+    // As in a cut, a lease may lapse, and wills wait.
+    env.recorder.cut_off_for(lasts);
+    nodes
+        .iter()
+        .for_each(|node| env.slow_down(*node, round_trip));
+    later(lasts, move || {
+        nodes
+            .iter()
+            .for_each(|node| env.slow_down(*node, Duration::ZERO));
+    });
+    Instant::now() + lasts
 }
 
 fn cut_between(

@@ -86,7 +86,7 @@ impl View {
             }
             let in_use = served.follow(&self.layout(), self.draining.is_cancelled());
             let ready = stores.ready_groups(&self.layout());
-            let may_lead = *engine.disk_state().borrow() != DiskState::Full;
+            let may_lead = *engine.disk_state().borrow() != DiskState::Full && !engine.is_slow();
             env.members.change(self.node, |own| {
                 (own.ready, own.in_use, own.may_lead) = (ready, in_use, may_lead);
             });

@@ -43,6 +43,8 @@ pub(crate) enum Fault {
     Split,
     /// A node that runs is reported as gone, with or without a cut.
     ReportGone,
+    /// The links of one node, or of all, have a round trip of up to 600 ms.
+    SlowLinks,
 }
 
 impl Fault {
@@ -61,11 +63,11 @@ impl Fault {
         Self::Split,
     ];
 
-    /// Those that a seed may have. The last has its own random numbers, so that recorded seeds keep their other choices.
+    /// Those that a seed may have. The last two have their own random numbers, so that recorded seeds keep their other choices.
     fn choose(seed: u64, rng: &mut Rng) -> Vec<Self> {
-        let last = Rng::of_part(seed, 901)
-            .chance(500)
-            .then_some(Self::ReportGone);
+        let last = [(901, Self::ReportGone), (902, Self::SlowLinks)].into_iter();
+        let last =
+            last.filter_map(|(part, fault)| Rng::of_part(seed, part).chance(500).then_some(fault));
         let first = Self::FIRST.into_iter().filter(|_| rng.chance(500));
         first.chain(last).collect()
     }

@@ -176,6 +176,7 @@ pub(crate) fn record(tenant: Tenant) -> Result<TenantRecord, Refused> {
         limits,
         settings: impatient_settings().into(),
         is_converting: false,
+        organization: None,
     })
 }
 

@@ -92,6 +92,9 @@ impl StateMachine for Routes {
             (Ok(Command::EndNodeSession { session, term }), Scope::Group) => {
                 self.end_node_session(rows, session, term == cx.term)?
             }
+            (Ok(Command::SetLease { session, is_long }), Scope::Group) => {
+                self.set_lease(rows, session, is_long)?
+            }
             (Ok(Command::EraseTenant), Scope::Tenant(tenant)) => self.erase_tenant(rows, tenant)?,
             (Ok(Command::AddRoutes { routes, owner }), Scope::Tenant(tenant)) => {
                 self.add_routes(rows, tenant, routes, owner)?
@@ -270,6 +273,7 @@ impl Routes {
             number: number.saturating_add(1).max(number_min),
             has_ended: false,
             is_remote,
+            has_long_lease: false,
         };
         self.set_node_session(rows, node, row)?;
         Ok(Reply::Opened { number: row.number })
@@ -290,6 +294,22 @@ impl Routes {
             };
             self.set_node_session(rows, session.node, ended)?;
         }
+        Ok(Reply::Done)
+    }
+
+    fn set_lease(
+        &self,
+        rows: &mut dyn RowsMut,
+        session: NodeSession,
+        is_long: bool,
+    ) -> Result<Reply, RowError> {
+        let present = node_session(rows, session.node)?;
+        let Some(mut row) = present.filter(|row| row.number == session.number && !row.has_ended)
+        else {
+            return Ok(Reply::Refused(Refusal::SessionEnded));
+        };
+        row.has_long_lease = is_long;
+        self.set_node_session(rows, session.node, row)?;
         Ok(Reply::Done)
     }
 

@@ -14,6 +14,7 @@
 //! | `0a` | [`Command::OpenNodeSession`] of a node without a replica | group | as `01` |
 //! | `0b` | [`Command::Watch`] | tenant | node (8) · token (8) |
 //! | `0c` | [`Command::Unwatch`] | tenant | node (8) · token (8) |
+//! | `0d` | [`Command::SetLease`] | group | node (8) · number (8) · `01` if it is long, else `00` |
 //! | `20` | [`Command::EraseTenant`] | tenant | |
 //!
 //! | ordinal | reply | body |
@@ -52,6 +53,7 @@ const REMOVE_ROUTES: u8 = 9;
 const OPEN_REMOTE_NODE_SESSION: u8 = 0x0a;
 const WATCH: u8 = 0x0b;
 const UNWATCH: u8 = 0x0c;
+const SET_LEASE: u8 = 0x0d;
 const ERASE_TENANT: u8 = 0x20;
 
 const DONE: u8 = 1;
@@ -88,6 +90,8 @@ pub(crate) enum Command {
     /// Ends a node session, if it is the node's present one and the command comes from the leader
     /// of this term. The node may have renewed its lease with a later leader.
     EndNodeSession { session: NodeSession, term: u64 },
+    /// Says whether the node of a session may use a [long lease](crate::lease).
+    SetLease { session: NodeSession, is_long: bool },
     /// Removes some routes of a deleted tenant.
     EraseTenant,
     /// From now on, the node's present session gets a notice of each change of the tenant's routes.
@@ -139,6 +143,7 @@ impl Command {
             | Self::RemoveRoutes { .. }
             | Self::RemoveEndedRoutes { .. }
             | Self::EndNodeSession { .. }
+            | Self::SetLease { .. }
             | Self::EraseTenant
             | Self::Unwatch(_) => DiskUse::Frees,
             Self::AddRoutes { .. } | Self::Watch(_) => DiskUse::Serves,
@@ -220,6 +225,10 @@ impl Command {
                 let numbers = [session.node.0, session.number, *term];
                 put_numbers(&mut out, END_NODE_SESSION, &numbers);
             }
+            Self::SetLease { session, is_long } => {
+                put_numbers(&mut out, SET_LEASE, &[session.node.0, session.number]);
+                out.push(u8::from(*is_long));
+            }
             Self::EraseTenant => out.push(ERASE_TENANT),
             Self::Watch(by) => put_numbers(&mut out, WATCH, &[by.node.0, by.token]),
             Self::Unwatch(by) => put_numbers(&mut out, UNWATCH, &[by.node.0, by.token]),
@@ -271,11 +280,12 @@ fn decode_command(bytes: &[u8]) -> Option<Command> {
             limit: rest.u32()?,
         },
         END_NODE_SESSION => Command::EndNodeSession {
-            session: NodeSession {
-                node: NodeId(rest.u64()?),
-                number: rest.u64()?,
-            },
+            session: take_session(&mut rest)?,
             term: rest.u64()?,
+        },
+        SET_LEASE => Command::SetLease {
+            session: take_session(&mut rest)?,
+            is_long: bool::try_from(rest.u8()?).ok()?,
         },
         ERASE_TENANT => Command::EraseTenant,
         WATCH => Command::Watch(take_watcher(&mut rest)?),
@@ -283,6 +293,13 @@ fn decode_command(bytes: &[u8]) -> Option<Command> {
         _unknown => return None,
     };
     rest.end(command)
+}
+
+fn take_session(rest: &mut Reader<'_>) -> Option<NodeSession> {
+    Some(NodeSession {
+        node: NodeId(rest.u64()?),
+        number: rest.u64()?,
+    })
 }
 
 impl Reply {

@@ -8,7 +8,7 @@
 //! | largest number of a forgotten node session (local) | `03` | number (8) |
 //! | watcher of a tenant (local) | `04` · tenant (16) · node (8) · number (8) | token (8) |
 //!
-//! - *flags* = one byte: bit 0 if the session has ended, bit 1 if its node has no replica.
+//! - *flags* = one byte: bit 0 if the session has ended, bit 1 if its node has no replica, bit 2 if its lease is long.
 //! - A watcher is also listed among the routes of its node session, with an empty *identity*.
 //! - *identity* = *levels* · *share* · *receiver*: identifies a route of its tenant.
 //! - *levels* = the filter's levels, then `00`. A level of up to 252 bytes is its length + 1 in one
@@ -69,6 +69,7 @@ const OPTION_SUBSCRIPTION_ID: u8 = 0b1_0000;
 
 const SESSION_ENDED: u8 = 0b01;
 const SESSION_REMOTE: u8 = 0b10;
+const SESSION_LONG_LEASE: u8 = 0b100;
 
 /// The last session of a node.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -80,6 +81,8 @@ pub(crate) struct NodeSessionRow {
     pub(crate) has_ended: bool,
     /// Its node has no replica, and knows only the routes of the tenants that it watches.
     pub(crate) is_remote: bool,
+    /// Its node may use a long lease.
+    pub(crate) has_long_lease: bool,
 }
 
 /// The bytes do not have the form of the table.
@@ -247,7 +250,9 @@ pub(crate) fn node_session_value(row: NodeSessionRow) -> Vec<u8> {
     let mut value = vec![VALUE_VERSION];
     value.extend_from_slice(&row.incarnation.0.to_be_bytes());
     value.extend_from_slice(&row.number.to_be_bytes());
-    let flags = flag(row.has_ended, SESSION_ENDED) | flag(row.is_remote, SESSION_REMOTE);
+    let flags = flag(row.has_ended, SESSION_ENDED)
+        | flag(row.is_remote, SESSION_REMOTE)
+        | flag(row.has_long_lease, SESSION_LONG_LEASE);
     if flags != 0 {
         value.push(flags);
     }
@@ -261,7 +266,11 @@ pub(crate) fn parse_node_session_value(value: &[u8]) -> Result<NodeSessionRow, D
         let (incarnation, number) = (Incarnation(rest.u64()?), rest.u64()?);
         let flags = match rest.rest() {
             [] => 0,
-            [flags] if (1..=SESSION_ENDED | SESSION_REMOTE).contains(flags) => *flags,
+            [flags]
+                if (1..=SESSION_ENDED | SESSION_REMOTE | SESSION_LONG_LEASE).contains(flags) =>
+            {
+                *flags
+            }
             _other => return None,
         };
         Some(NodeSessionRow {
@@ -269,6 +278,7 @@ pub(crate) fn parse_node_session_value(value: &[u8]) -> Result<NodeSessionRow, D
             number,
             has_ended: flags & SESSION_ENDED != 0,
             is_remote: flags & SESSION_REMOTE != 0,
+            has_long_lease: flags & SESSION_LONG_LEASE != 0,
         })
     };
     parse(value).ok_or(DecodeError("a node session"))

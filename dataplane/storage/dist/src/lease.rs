@@ -5,6 +5,9 @@
 //! The node counts its lease from the moment it *sends* a renewal. The leader counts from the
 //! moment it *answers*. So however long the renewal takes, the node's lease ends first.
 //!
+//! If renewals take so long that they leave little of a lease, the node takes a **long lease**, which lasts as long as its
+//! contact. It first stores that with its session, because every later leader must know that a report shortens nothing.
+//!
 //! The rules are in `dataplane/protocols/cluster.md, Node sessions`.
 
 use std::collections::{BTreeMap, BTreeSet};
@@ -77,6 +80,21 @@ impl Grants {
             self.answered.insert(session, now);
         }
         is_granted
+    }
+
+    /// Forgets the reports that would now end a session whose lease may be long. Call it before [`overdue`](Self::overdue).
+    pub(crate) fn spare_long_leases(
+        &mut self,
+        may_be_long: impl Fn(NodeSession) -> bool,
+        now: Duration,
+    ) {
+        let is_due = |session| {
+            self.answered
+                .get(&session)
+                .is_some_and(|at| now > *at + GONE_ENDS_AFTER)
+        };
+        self.reported
+            .retain(|session, _| !(is_due(*session) && may_be_long(*session)));
     }
 
     /// Those of these sessions whose lease has certainly ended. End them in the term that was
@@ -191,6 +209,17 @@ mod tests {
         assert_eq!(grants.next_due(Some(1)), Some(at(1_201)));
         assert_eq!(grants.overdue(&live, at(1_200)), []);
         assert_eq!(grants.overdue(&live, at(1_201)), [session(1)]);
+    }
+
+    #[test]
+    fn a_report_does_not_shorten_a_long_lease() {
+        let (mut grants, live) = (Grants::default(), [session(1)]);
+        grants.note_led(Some(1));
+        grants.overdue(&live, at(0));
+        grants.note_gone(session(1), at(300));
+        grants.spare_long_leases(|_| true, at(1_001));
+        assert_eq!(grants.overdue(&live, at(1_001)), []);
+        assert_eq!(grants.next_due(Some(1)), Some(at(3_501)));
     }
 
     #[test]

@@ -132,6 +132,11 @@ impl Sessions {
         self.last.get(&node).is_some_and(|row| row.is_remote)
     }
 
+    /// Whether a node may use a long lease for its last session.
+    pub(crate) fn has_long_lease(&self, node: NodeId) -> bool {
+        self.last.get(&node).is_some_and(|row| row.has_long_lease)
+    }
+
     /// Whether a session has ended. One that is not known yet has not: another node may know it already.
     pub(crate) fn has_ended(&self, session: NodeSession) -> bool {
         let Some(row) = self.last.get(&session.node) else {
@@ -284,6 +289,7 @@ mod tests {
                 number: 2,
                 has_ended,
                 is_remote: false,
+                has_long_lease: false,
             };
             sessions.note(NodeId(1), row);
             sessions.publish();
@@ -310,6 +316,7 @@ mod tests {
                 number,
                 has_ended,
                 is_remote: node == 1,
+                has_long_lease: false,
             };
             Change::Set(NodeId(node), row)
         };

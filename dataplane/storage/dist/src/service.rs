@@ -3,6 +3,7 @@
 //! replica does.
 
 mod fences;
+mod lease_length;
 mod leases;
 mod remote;
 mod sessions;
@@ -12,8 +13,8 @@ use std::sync::Arc;
 
 use tessera_mqtt::FilterSpec;
 use tessera_shard::{
-    ChangeError, Engine, KEY_BYTES_MAX, OpenError, ProposeError, ReadError, RowError, ShardId,
-    ShardStatus, StepBudget, Store, StoreKind, Submission, Walks,
+    ChangeError, Engine, KEY_BYTES_MAX, OpenError, Payers, ProposeError, ReadError, RowError,
+    ShardId, ShardStatus, StepBudget, Store, StoreKind, Submission, Walks,
 };
 use tessera_store_base::OwnerEpoch;
 use tessera_store_base::fences::{Fences, StampedProposal};
@@ -291,6 +292,11 @@ impl Dist {
             let freeing = self.store.run_blocking(move || drop(evicted));
             freeing.await.unwrap_or_default();
         }
+    }
+
+    /// See [`Store::payers`].
+    pub fn payers(&self) -> &Payers {
+        self.store.payers()
     }
 
     /// Runs the long reads of this node.

@@ -19,6 +19,7 @@ use crate::background::placement::{hand_over_all, keep_placed};
 use crate::background::rebalance::Rebalancer;
 use crate::background::scrub;
 use crate::background::timekeeper::{TIME_REQUEST, keep_time, tell_time};
+use crate::commands::payers::Payers;
 use crate::disk::Storage;
 use crate::disk::folder::Folder;
 use crate::disk::local::{LocalStore, LocalStoreError};
@@ -33,6 +34,7 @@ use crate::log::{LogOptions, NodeLog};
 use crate::machine::StateMachine;
 use crate::machine::notices::Watcher;
 use crate::network::link::{Loopback, NodeLink};
+use crate::network::slowness::keep_pinging;
 use crate::network::snapshot::TRANSFERS_MAX;
 use crate::options::EngineOptions;
 use crate::options::level::KnownLevel;
@@ -114,11 +116,14 @@ impl Engine {
             generations: Arc::new(AtomicU64::new(1)),
             is_placed: Arc::default(),
             spread: Arc::default(),
+            payers: Payers::default(),
+            pace: Arc::default(),
         };
         let engine = OpenEngine {
+            walks: Walks::new(workers, setup.payers.clone()),
             setup,
             folder,
-            walks: Walks::new(workers),
+            slowness: Arc::default(),
             is_measured: AtomicBool::new(false),
             kept,
             opening: tokio::sync::Mutex::default(),
@@ -273,7 +278,18 @@ impl Engine {
     pub fn keep_placed(&self, layout: watch::Receiver<Arc<Layout>>) {
         self.0.setup.is_placed.store(true, Ordering::Relaxed);
         self.0.setup.spread.set_layouts(layout.clone());
+        let (slowness, link) = (
+            Arc::downgrade(&self.0.slowness),
+            Arc::clone(&self.0.setup.link),
+        );
+        tokio::spawn(keep_pinging(slowness, link, layout.clone()));
         tokio::spawn(keep_placed(Arc::downgrade(&self.0), layout));
+    }
+
+    /// Whether this node has lately been slow to reach the others, while they were not. It should not
+    /// [lead](crate::NodePlacement::may_lead) then.
+    pub fn is_slow(&self) -> bool {
+        self.0.slowness.is_slow()
     }
 
     /// Reassigns slots of this node to others when load or data are uneven, until the engine is closed. `announce` must put

@@ -10,6 +10,7 @@
 //! Nodes that serve no devices can give slots to each other, as `substitutes` describes.
 
 mod groups;
+mod leaders;
 mod node;
 mod ranking;
 mod reassignment;
@@ -216,6 +217,11 @@ impl Layout {
         self.slots_per_slice
     }
 
+    /// The number of a slot's slice.
+    pub(crate) fn slice_of(&self, slot: Slot) -> usize {
+        usize::from(slot.0) / self.slots_per_slice
+    }
+
     /// Where a range with these slots has to be split, because they belong to several slices, or have different substitutes.
     pub(crate) fn boundary_within(&self, slots: Slots) -> Option<Slot> {
         let is_boundary = |(before, slot): &(Slot, Slot)| {
@@ -255,7 +261,7 @@ impl Layout {
 
     /// The same without any exception.
     fn slice_ranking(&self, role: Role, slot: Slot) -> &[NodeId] {
-        &self.rankings[role as usize][usize::from(slot.0) / self.slots_per_slice]
+        &self.rankings[role as usize][self.slice_of(slot)]
     }
 
     fn chosen(&self, role: Role, group: PlacementGroup) -> &[NodeId] {

@@ -144,6 +144,7 @@ mod transport;
 mod wire;
 
 pub use clock::{Clock, ClockStatus, ClusterClock, SavedClock};
+pub use commands::payers::Payers;
 pub use commands::proposal::Proposal;
 pub use commands::submission::{DiskUse, Submission};
 pub use disk::folder::{check_log_exists, salvage_format};

@@ -7,4 +7,5 @@
 pub(crate) mod link;
 pub(crate) mod peer;
 pub(crate) mod remote_range;
+pub(crate) mod slowness;
 pub(crate) mod snapshot;

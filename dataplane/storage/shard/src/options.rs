@@ -49,7 +49,7 @@ pub struct EngineOptions {
     /// Default: 10 s.
     pub propose_timeout: Duration,
     /// Bytes of the commands that may wait in the queue of one shard. One tenant gets half of it at
-    /// most; more is refused as busy. Default: 64 mebibytes. Memory in the worst case: this value
+    /// most, and one organization two thirds; more is refused as busy. Default: 64 mebibytes. Memory in the worst case: this value
     /// times the number of shards on the node.
     pub queue_bytes_max: usize,
     /// Bytes of the batches of one shard that may be in flight, if that does not delay new commands.
@@ -205,7 +205,7 @@ const DISK_HEARTBEATS: u32 = 20;
 /// [`election_min`](Self::election_min) and `election_max`: by default after 1.8 s to 2.4 s.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct RaftTiming {
-    /// How often a leader sends a heartbeat, and how long it waits for the answer. Twenty times this
+    /// How often a leader sends a heartbeat. Twenty times this
     /// is how long an answer may take that waits for another node's disk. Default: 250 ms.
     pub heartbeat: Duration,
     /// The shortest random time. Default: 600 ms.
@@ -226,6 +226,16 @@ impl Default for RaftTiming {
 }
 
 impl RaftTiming {
+    /// How long the answer to a heartbeat or a request for a vote may take. A later one would renew nothing.
+    pub(crate) const fn answer_max(&self) -> Duration {
+        self.election_max
+    }
+
+    /// How long another node may take to confirm that it leads. It waits for a majority itself.
+    pub(crate) fn confirmation_max(&self) -> Duration {
+        self.election_max * 2
+    }
+
     /// How long an answer may take that waits for another node's disk.
     pub(crate) fn disk_answer_max(&self) -> Duration {
         self.heartbeat * DISK_HEARTBEATS

@@ -2,8 +2,8 @@
 //!
 //! A batch is formed as soon as there is a command, with two exceptions. While an earlier batch is
 //! being written to this node's disk, the next batch could not be written anyway, so commands are
-//! collected until then. And while commands arrive all the time, batches keep a short distance
-//! (`linger`). Under load, batches therefore become larger. The number of batches in
+//! collected until then. And while commands arrive all the time, batches wait for the pace of their
+//! leader (`linger`). Under load, batches therefore become larger. The number of batches in
 //! flight and their bytes (`window`) are limited, so that commands wait here, in fair queues, and not in Raft.
 //! Parts of large payloads keep a distance from each other (`attachments`). A caller may use a wait to
 //! collect more work for its command (`deferred`).
@@ -19,6 +19,7 @@ mod in_flight;
 mod linger;
 mod run;
 mod window;
+mod write;
 
 use std::fmt;
 use std::sync::Arc;
@@ -33,6 +34,8 @@ use tokio::time::Instant;
 use crate::commands::batch::{COMMAND_OVERHEAD, ProposerId};
 use crate::commands::dedupe::ANSWERS_KEPT;
 use crate::commands::fair::FairQueue;
+use crate::commands::pace::Pace;
+use crate::commands::payers::Payers;
 use crate::commands::proposal::{Proposal, Responder};
 use crate::commands::rerouting::Rerouting;
 use crate::commands::submission::Submission;
@@ -53,8 +56,9 @@ use crate::proposer::linger::Linger;
 use crate::proposer::window::Window;
 use crate::raft::Raft;
 use crate::state::Extent;
+use crate::wire::BatchTiming;
 
-pub(crate) use run::{ProposerContext, forward};
+pub(crate) use run::ProposerContext;
 
 /// Number of commands in one batch.
 const BATCH_COMMANDS_MAX: usize = 4096;
@@ -88,6 +92,8 @@ pub(crate) struct ProposerSetup<'a> {
     pub(crate) fence: Fence,
     pub(crate) figures: Arc<StoreFigures>,
     pub(crate) rerouting: Arc<Rerouting>,
+    pub(crate) payers: Payers,
+    pub(crate) pace: Arc<Pace>,
 }
 
 /// Queues the commands of one shard and proposes them.
@@ -99,6 +105,7 @@ pub(crate) struct Proposer {
     limits: ProposerLimits,
     /// Takes the commands whose range has moved.
     rerouting: Arc<Rerouting>,
+    pace: Arc<Pace>,
     queue: Mutex<Queue>,
     /// Notified when a command begins or fills a batch, when a batch is answered and there is more to do,
     /// and when the proposer is closed.
@@ -115,6 +122,8 @@ struct Queue {
     in_flight: BatchesInFlight,
     window: Window,
     linger: Linger,
+    /// That of the last batch that was formed.
+    timing: BatchTiming,
     attachments: AttachmentPace,
     /// Set when a leader did not accept a batch.
     redirect: Option<Redirect>,
@@ -191,14 +200,16 @@ impl Proposer {
             figures: setup.figures,
             limits,
             rerouting: setup.rerouting,
+            pace: setup.pace,
             queue: Mutex::new(Queue {
-                waiting: FairQueue::new(),
+                waiting: FairQueue::new(setup.payers),
                 deferred: Vec::new(),
                 is_forwarding: false,
                 phase: Phase::Open,
                 in_flight: BatchesInFlight::default(),
                 window: Window::new(limits.in_flight_bytes_max, Instant::now()),
                 linger: Linger::new(Instant::now()),
+                timing: BatchTiming::AtOnce,
                 attachments: AttachmentPace::Ready,
                 redirect: None,
                 new_leader: None,
@@ -273,7 +284,7 @@ impl Proposer {
         } else if now - queue.progress_at >= self.limits.stalled_after() {
             self.rerouting.note_stalled([scope]);
         }
-        queue.linger.note_command(now);
+        queue.linger.note_command(now, || self.pace.next_release());
         let (is_first, was_full) = (!queue.has_ready_commands(), queue.has_full_batch());
         let pending = Pending {
             command: submission.command.clone(),

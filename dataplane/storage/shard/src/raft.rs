@@ -15,7 +15,8 @@ use openraft::metrics::{RaftDataMetrics, RaftServerMetrics, Wait};
 use tessera_tenancy::NodeId;
 use tokio::runtime::Handle;
 
-use crate::log::raft_types::{Metrics, Types};
+use crate::commands::batch::EncodedBatch;
+use crate::log::raft_types::{Metrics, OnComplete, Types, WriteResult};
 use crate::state::StateHandle;
 
 /// The handle of openraft.
@@ -42,6 +43,11 @@ impl Raft {
         F: Future<Output: Send> + Send + 'static,
     {
         RunToCompletion::new(call(self.0.clone()))
+    }
+
+    /// Proposes a batch. If Raft has stopped, `done` is dropped.
+    pub(crate) async fn write(&self, batch: EncodedBatch, done: OnComplete<WriteResult>) {
+        drop(self.0.client_write_ff(batch, Some(done)).await);
     }
 
     /// The latest state that Raft has reported.

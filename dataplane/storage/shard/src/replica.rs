@@ -24,6 +24,8 @@ use tokio::time::Instant;
 
 use self::lag::LagTracker;
 use crate::commands::batch::{EncodedBatch, ProposerId};
+use crate::commands::pace::Pace;
+use crate::commands::payers::Payers;
 use crate::commands::rerouting::Rerouting;
 use crate::disk::Storage;
 use crate::disk::space::SharedDiskGauge;
@@ -37,14 +39,14 @@ use crate::machine::{Rows, StateMachine};
 use crate::network::link::{CallError, GroupLink, NodeLink};
 use crate::network::snapshot::Receiver;
 use crate::options::{EngineOptions, RaftTiming};
-use crate::proposer::{Proposer, ProposerSetup, forward};
+use crate::proposer::{Proposer, ProposerSetup};
 use crate::raft::{Inner, Raft};
 use crate::range::{RangeRecord, ShardId, StoreKind};
 use crate::runtime::with_random;
 use crate::runtime::workers::Workers;
 use crate::state::digest::{StateDigest, digest};
 use crate::state::{Extent, StateHandle, Stripe, View};
-use crate::wire::{ForwardOutcome, Request};
+use crate::wire::{BatchTiming, ForwardOutcome, Request};
 
 /// How long opening a store waits until this node leads a shard that has no other members.
 const LEADER_WAIT: Duration = Duration::from_secs(30);
@@ -63,6 +65,8 @@ pub(crate) struct ReplicaSetup {
     /// The engine changes the members of groups by itself.
     pub(crate) is_placed: Arc<AtomicBool>,
     pub(crate) spread: Arc<SpreadTenants>,
+    pub(crate) payers: Payers,
+    pub(crate) pace: Arc<Pace>,
 }
 
 impl ReplicaSetup {
@@ -88,6 +92,8 @@ impl ReplicaSetup {
             fence: self.fence.clone(),
             figures: Arc::clone(self.figures.of(kind)),
             rerouting,
+            payers: self.payers.clone(),
+            pace: Arc::clone(&self.pace),
         }
     }
 }
@@ -249,8 +255,14 @@ impl Replica {
     }
 
     /// Proposes batches that another node has forwarded.
-    pub(crate) async fn forward(&self, batches: Vec<EncodedBatch>) -> Vec<ForwardOutcome> {
-        forward(&self.raft, batches).await
+    pub(crate) async fn forward(
+        &self,
+        batches: Vec<EncodedBatch>,
+        timing: BatchTiming,
+    ) -> Vec<ForwardOutcome> {
+        self.proposer
+            .write_for_other_node(&self.raft, batches, timing)
+            .await
     }
 
     /// Reads what this node has applied.
@@ -298,7 +310,7 @@ impl Replica {
         let Some(leader) = leader else {
             return Err(not_led);
         };
-        let within = self.timing.election_max;
+        let within = self.timing.confirmation_max();
         let asked: Result<u64, CallError> =
             self.link.call(leader, &Request::ReadIndex, within).await;
         let Ok(index) = asked else {

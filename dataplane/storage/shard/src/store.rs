@@ -15,6 +15,7 @@ use tessera_tenancy::TenantId;
 use tokio::sync::watch;
 
 use self::handle::{Shard, ShardInner};
+use crate::commands::payers::Payers;
 use crate::commands::proposal::{Proposal, Responder};
 use crate::error::ProposeError;
 use crate::machine::interests::{Interest, Interests, Subject};
@@ -328,6 +329,11 @@ impl<M: StateMachine> Store<M> {
     #[inline]
     pub fn is_failing(&self, tenant: TenantId) -> bool {
         self.replicas_for(tenant).rerouting().failing.has(tenant)
+    }
+
+    /// Finds the payers of tenants, for all stores of this node.
+    pub fn payers(&self) -> &Payers {
+        &self.0.engine.setup.payers
     }
 
     /// Runs the long reads of all stores of this node.

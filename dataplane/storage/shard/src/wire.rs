@@ -19,8 +19,8 @@ mod request;
 
 pub(crate) use compare::{CompareRequest, PartDigest, RowCursor};
 pub(crate) use remote::{
-    Extracted, FrozenView, NoticesAfter, Proposed, RangeReport, RangeReports, RemoteRequest,
-    WatchOptions, Watched, WeightReport,
+    BatchTiming, Extracted, FrozenView, NoticesAfter, Proposed, RangeReport, RangeReports,
+    RemoteRequest, WatchOptions, Watched, WeightReport,
 };
 pub(crate) use request::{
     Envelope, ForwardOutcome, Refusal, Request, SnapshotEnd, SnapshotPart, answer, read_answer,

@@ -40,7 +40,9 @@ impl Serving {
 
     /// Waits until this busy connection may have its next turn.
     pub(super) async fn acquire_turn_permit(&mut self) {
-        self.turn_permit = Some(self.state.turns.enter(self.session.tenant.id).await);
+        let tenant = &self.session.tenant;
+        let entering = self.state.turns.enter(tenant.limits.payer(), tenant.id);
+        self.turn_permit = Some(entering.await);
         self.turn.begin();
     }
 }

@@ -3,8 +3,6 @@
 use std::collections::BTreeMap;
 use std::time::Duration;
 
-use tessera_tenancy::TenantId;
-
 /// A tenant counts for this long after it has done something.
 const ACTIVE_FOR: Duration = Duration::from_secs(1);
 /// The rate of a tenant is an average over about this time. So one burst does not make it busy.
@@ -18,22 +16,24 @@ const UNUSED_FACTOR: u64 = 4;
 
 /// What has happened since the last check.
 #[derive(Debug)]
-pub(super) struct Check<'a> {
+pub(super) struct Check<'a, K> {
     pub(super) took: Duration,
     /// The check itself had to wait for a thread. So packets of quiet tenants have to wait too.
     pub(super) is_late: bool,
     /// The units of each tenant that has done something.
-    pub(super) work: &'a [(TenantId, u64)],
+    pub(super) work: &'a [(K, u64)],
 }
 
 /// Computes the bound on the work of busy tenants from a series of checks. All rates are units of work per second.
+///
+/// `K` names a tenant. With payers in their place, it computes the same for those.
 #[derive(Debug)]
-pub(super) struct Control {
+pub(super) struct Control<K> {
     /// No tenant is throttled below this.
     rate_min: u64,
     /// The bound for each tenant.
     rate_max: Option<u64>,
-    active: BTreeMap<TenantId, Active>,
+    active: BTreeMap<K, Active>,
 }
 
 /// A tenant that has done something lately.
@@ -45,7 +45,7 @@ struct Active {
     idle_for: Duration,
 }
 
-impl Control {
+impl<K: Copy + Ord> Control<K> {
     pub(super) const fn new(rate_min: u64) -> Self {
         Self {
             rate_min,
@@ -55,12 +55,17 @@ impl Control {
     }
 
     /// `None`: the tenant is not throttled. One that is far below the bound keeps its bursts.
-    pub(super) fn rate_max_of(&self, tenant: TenantId) -> Option<u64> {
+    pub(super) fn rate_max_of(&self, tenant: K) -> Option<u64> {
         let rate_max = self.rate_max?;
         (self.active.get(&tenant)?.rate > rate_max / 2).then_some(rate_max)
     }
 
-    pub(super) fn take(&mut self, check: &Check<'_>) {
+    /// `None`: the tenant has done nothing lately.
+    pub(super) fn rate_of(&self, tenant: K) -> Option<u64> {
+        Some(self.active.get(&tenant)?.rate)
+    }
+
+    pub(super) fn take(&mut self, check: &Check<'_, K>) {
         for (tenant, units) in check.work {
             self.active.entry(*tenant).or_default().units += units;
         }
@@ -108,6 +113,8 @@ fn micros(time: Duration) -> u64 {
 
 #[cfg(test)]
 mod tests {
+    use tessera_tenancy::TenantId;
+
     use super::*;
 
     const FLOOD: TenantId = TenantId::from_bytes([1; 16]);
@@ -118,7 +125,12 @@ mod tests {
     const CHECKS_PER_SECOND: u64 = 100;
 
     /// Two tenants do as much as they want and may, on a node that is late above `capacity`. Returns the late checks.
-    fn run(control: &mut Control, seconds: u64, wanted: [u64; 2], capacity: u64) -> usize {
+    fn run(
+        control: &mut Control<TenantId>,
+        seconds: u64,
+        wanted: [u64; 2],
+        capacity: u64,
+    ) -> usize {
         let check = |_: &u64| {
             let work = [FLOOD, OTHER].into_iter().zip(wanted);
             let work = work.filter(|(_, rate)| *rate > 0).map(|(tenant, rate)| {

@@ -57,6 +57,7 @@ fn by(command: Command, owner: u64) -> Command {
         Command::RemoveRoutes { routes, .. } => Command::RemoveRoutes { routes, owner },
         Command::OpenNodeSession { .. }
         | Command::RemoveEndedRoutes { .. }
+        | Command::SetLease { .. }
         | Command::EndNodeSession { .. }
         | Command::EraseTenant
         | Command::Watch(_)

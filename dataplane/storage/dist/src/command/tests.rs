@@ -54,6 +54,16 @@ fn commands_are_encoded_as_the_table_says() {
             "0104000000000000000a000001f4".to_owned(),
         ),
         (
+            Command::SetLease {
+                session: NodeSession {
+                    node: NodeId(10),
+                    number: 11,
+                },
+                is_long: true,
+            },
+            "010d000000000000000a000000000000000b01".to_owned(),
+        ),
+        (
             Command::EndNodeSession {
                 session: NodeSession {
                     node: NodeId(10),

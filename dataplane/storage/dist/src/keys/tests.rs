@@ -58,17 +58,19 @@ fn keys_and_values_are_encoded_as_the_table_says() {
         encode_hex(&node_session_key(NodeId(10))),
         "01000000000000000a"
     );
-    for (has_ended, is_remote, flags) in [
-        (false, false, ""),
-        (true, false, "01"),
-        (false, true, "02"),
-        (true, true, "03"),
+    for (has_ended, is_remote, has_long_lease, flags) in [
+        (false, false, false, ""),
+        (true, false, false, "01"),
+        (false, true, false, "02"),
+        (true, true, false, "03"),
+        (false, true, true, "06"),
     ] {
         let row = NodeSessionRow {
             incarnation: Incarnation(3),
             number: 11,
             has_ended,
             is_remote,
+            has_long_lease,
         };
         let value = node_session_value(row);
         assert_eq!(

@@ -16,8 +16,9 @@ use tokio::time::{Instant, sleep, timeout, timeout_at};
 use super::{Dist, RouteError};
 use crate::apply::Routes;
 use crate::command::Command;
-use crate::lease::{CONTACT, Grants, LEASE};
+use crate::lease::{CONTACT, Grants};
 use crate::nodes::Sessions;
+use crate::own_sessions::OwnSession;
 
 /// How often a node renews its lease. Two renewals in a row may fail before it lapses.
 pub const RENEW_EVERY: Duration = Duration::from_millis(250);
@@ -26,8 +27,10 @@ const OVERDUE_CHECK_EVERY: Duration = Duration::from_millis(500);
 /// How often a node looks for changes of its ranges that it is not told of.
 const LOOK_EVERY: Duration = Duration::from_millis(100);
 
-/// How long a leader waits for the majority before it answers a renewal.
-const CONFIRM_MAX: Duration = Duration::from_millis(600);
+/// How long a leader waits for the majority of a shard, if the renewals of other shards wait for the same response.
+const CONFIRM_TOGETHER_MAX: Duration = Duration::from_millis(600);
+/// The same for a renewal that came alone. It takes up to two round trips.
+const CONFIRM_MAX: Duration = Duration::from_millis(1_500);
 
 /// A node that is out of contact for this time disconnects its devices. Longer than the leader waits then, and than most
 /// elections last.
@@ -39,6 +42,8 @@ pub(super) struct Leases {
     began: Instant,
     /// Notified when a lease was renewed.
     renewed: Notify,
+    /// Notified when a lease should have another length.
+    pub(super) length_outdated: Notify,
     last_round: Mutex<RenewalRound>,
     grants: Mutex<BTreeMap<ShardId, Grants>>,
 }
@@ -56,6 +61,7 @@ impl Default for Leases {
         Self {
             began: Instant::now(),
             renewed: Notify::new(),
+            length_outdated: Notify::new(),
             last_round: Mutex::new(RenewalRound {
                 at: Instant::now(),
                 leaders: BTreeMap::new(),
@@ -98,27 +104,31 @@ impl Dist {
     /// session was open then. So a node whose session began later must know all earlier routes.
     #[inline]
     pub fn holds_lease(&self, tenant: TenantId) -> bool {
-        self.leases.is_none() || self.has_contact_for(tenant, CONTACT.saturating_sub(LEASE))
+        self.leases.is_none() || self.has_session_that(tenant, OwnSession::is_leased)
     }
 
     /// Whether this node admits devices and requests of a tenant. If its lease has lapsed, they wait for the next renewal.
     pub fn is_in_contact(&self, tenant: TenantId) -> bool {
-        self.leases.is_none() || self.has_contact_for(tenant, Duration::ZERO)
+        self.leases.is_none() || self.has_session_that(tenant, OwnSession::is_in_contact)
     }
 
-    fn has_contact_for(&self, tenant: TenantId, further: Duration) -> bool {
-        let shows = |session| self.read_sessions(tenant, |all| all.is_live(session)) == Some(true);
-        let session = self.session_in_contact(tenant.as_bytes(), further);
-        session.is_some_and(shows)
+    fn has_session_that(
+        &self,
+        tenant: TenantId,
+        holds: impl Fn(&OwnSession, Instant) -> bool,
+    ) -> bool {
+        let own = self.own.get(tenant.as_bytes());
+        holds(&own, Instant::now())
+            && self.read_sessions(tenant, |all| all.is_live(self.session_of(own))) == Some(true)
     }
 
     /// The shards with whose leaders this node [is in contact](Self::is_in_contact), in key order.
     pub fn shards_in_contact(&self) -> Vec<RangeStatus> {
         let mut ranges = self.store.ranges();
         ranges.retain(|range| {
-            let shows = |session| self.is_live_in(range, session) == Some(true);
-            let session = self.session_in_contact(range.keys.start(), Duration::ZERO);
-            self.leases.is_none() || session.is_some_and(shows)
+            let own = self.own.get(range.keys.start());
+            let shows = || self.is_live_in(range, self.session_of(own)) == Some(true);
+            self.leases.is_none() || (own.is_in_contact(Instant::now()) && shows())
         });
         ranges
     }
@@ -144,15 +154,6 @@ impl Dist {
     /// Whether this node has no session for a tenant that a renewal could bring back.
     pub fn has_lost_session(&self, tenant: TenantId) -> bool {
         self.own.get(tenant.as_bytes()).contact_until.is_none()
-    }
-
-    /// This node's session, if its contact lasts for this further time.
-    fn session_in_contact(&self, key: &[u8], further: Duration) -> Option<NodeSession> {
-        let own = self.own.get(key);
-        let lasts = |until| Instant::now() + further < until;
-        own.contact_until
-            .is_some_and(lasts)
-            .then(|| self.session_of(own))
     }
 
     /// The shards in which this node has no session and can open one. End the connections of their tenants, then call
@@ -219,7 +220,11 @@ impl Dist {
     /// Renews leases in the shards that this node leads. The answers are in the order of the renewals.
     pub async fn grant_renewals(&self, renewals: &[Renewal]) -> Vec<RenewalOutcome> {
         // A shard without a majority must not cost the others their leases.
-        let deadline = Instant::now() + CONFIRM_MAX;
+        let deadline = Instant::now()
+            + match renewals {
+                [_] => CONFIRM_MAX,
+                _ => CONFIRM_TOGETHER_MAX,
+            };
         let granting = renewals.iter().map(async |renewal| {
             let outcome = timeout_at(deadline, self.grant(*renewal)).await;
             outcome.ok().flatten().unwrap_or(RenewalOutcome::NotGranted)
@@ -242,25 +247,28 @@ impl Dist {
         is_granted.then_some(RenewalOutcome::Granted { epoch })
     }
 
-    /// A leader has answered a renewal that was sent at this time.
-    pub fn note_renewal(&self, renewal: Renewal, outcome: RenewalOutcome, sent: Instant) {
+    /// A renewal that was sent at this time has ended. Returns whether the lease had lapsed since the one before it.
+    pub fn note_renewal(&self, renewal: Renewal, outcome: RenewalOutcome, sent: Instant) -> bool {
         let (Some(leases), Some(status)) = (&self.leases, self.store.range(renewal.shard)) else {
-            return;
+            return false;
         };
-        let renewed = match outcome {
-            RenewalOutcome::Granted { epoch } if status.epoch >= epoch => Some(sent + CONTACT),
-            RenewalOutcome::Granted { .. } | RenewalOutcome::NotGranted => return,
-            RenewalOutcome::Ended => None,
-        };
+        let is_granted =
+            matches!(outcome, RenewalOutcome::Granted { epoch } if status.epoch >= epoch);
+        let (mut has_lapsed, mut wants_change) = (false, false);
         self.own.change(&status.keys, |own| {
             if own.number == renewal.session.number {
-                own.contact_until = own
-                    .contact_until
-                    .zip(renewed)
-                    .map(|(old, new)| old.max(new));
+                if outcome == RenewalOutcome::Ended {
+                    own.contact_until = None;
+                }
+                has_lapsed |= own.note_renewal(is_granted.then_some(sent), Instant::now());
+                wants_change |= own.wanted_change().is_some();
             }
         });
+        if wants_change {
+            leases.length_outdated.notify_one();
+        }
         leases.renewed.notify_waiters();
+        has_lapsed
     }
 
     /// Waits until a leader has renewed the lease. Returns at once if this node is alone.
@@ -375,7 +383,12 @@ impl Dist {
         let mut grants = leases.grants.lock();
         let grants = grants.entry(shard.id()).or_default();
         let (is_new_term, term) = (grants.note_led(term), term?);
-        let sessions = grants.overdue(&shard.machine().nodes().read(Sessions::live), now);
+        // Until it has applied an entry of its own term, it may not know that a lease has become long.
+        let is_current = shard.status().applied.is_some_and(|at| at.term == term);
+        let sessions = shard.machine().nodes().read(|all| {
+            grants.spare_long_leases(|one| !is_current || all.has_long_lease(one.node), now);
+            grants.overdue(&all.live(), now)
+        });
         Some(Overdue {
             shard,
             term,

@@ -42,13 +42,8 @@ impl Dist {
             self.memory.note_outdated(&keys);
             Box::pin(self.reload_in_use(&keys)).await?;
         }
-        let contact_until = Some(Instant::now());
-        self.own.change(&keys, |own| {
-            *own = OwnSession {
-                number,
-                contact_until,
-            }
-        });
+        self.own
+            .change(&keys, |own| own.open(number, Instant::now()));
         // The replica may have been removed just before that.
         Ok(self
             .check_replica(shard)

@@ -504,7 +504,7 @@ async fn a_lease_lapses_long_before_the_contact_and_a_late_shard_is_asked_alone(
     tokio::time::pause();
     let granted = RenewalOutcome::Granted { epoch: 1 };
     let renewals = renewals_of(&dist);
-    let note = |renewal: &Renewal| dist.note_renewal(*renewal, granted, Instant::now());
+    let note = |renewal: &Renewal| _ = dist.note_renewal(*renewal, granted, Instant::now());
     renewals.iter().for_each(note);
     let advance = |ms| tokio::time::advance(Duration::from_millis(ms));
     advance(250).await;

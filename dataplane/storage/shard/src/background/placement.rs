@@ -30,9 +30,6 @@ use crate::range::StoreKind;
 use crate::range::slots::Slot;
 use crate::replica::status::ShardStatus;
 
-/// A leader hands over a range if the new leader then leads at most as many ranges as this node.
-const LEADS_MORE_MIN: usize = 2;
-
 /// What the leader of a range does next with its group.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) enum Step {
@@ -134,10 +131,8 @@ impl<'a> Range<'a> {
         }
         // A leader that is not wanted hands over first. If no wanted node can lead yet, it does so after the change: Raft
         // lets a learner go on leading.
-        match self
-            .next_leader(leader)
-            .filter(|_| !wanted.contains(&leader))
-        {
+        let is_unwanted = !wanted.contains(&leader);
+        match is_unwanted.then(|| self.next_leader(leader)).flatten() {
             Some(to) => Some(Step::HandOver(to)),
             None => (!self.has_wanted_voters()).then(|| Step::SetVoters(wanted.clone())),
         }
@@ -177,7 +172,6 @@ impl<'a> Range<'a> {
     }
 
     fn better_leader(&self, leader: NodeId) -> Option<Step> {
-        let to = self.next_leader(leader)?;
         let (shard, own) = (self.shard, self.layout.placement(leader)?);
         // A new leader of routes gives every node session a full lease again. The devices of a dead voter wait for its end.
         // But a leader with a bad disk may be why a voter is behind: it cannot send a snapshot with a damaged row.
@@ -188,10 +182,34 @@ impl<'a> Range<'a> {
         }
         // Only the leader of sessions needs the other stores: it publishes wills.
         let lacks_stores = shard.kind == StoreKind::Inbox && !own.ready.contains(self.group);
-        let must_go = lacks_stores || !self.should_lead(own);
-        let leads_more = self.leads(leader) >= self.leads(to) + LEADS_MORE_MIN;
-        let balances = leads_more && !shard.is_chosen_leader && !self.has_restarting_voter();
-        (must_go || balances).then_some(Step::HandOver(to))
+        if lacks_stores || !self.should_lead(own) {
+            return self.next_leader(leader).map(Step::HandOver);
+        }
+        let to = self.layout.placement(self.wanted_leader()?)?;
+        let stays = shard.is_chosen_leader || self.has_restarting_voter() || !to.leads_by_layout;
+        (!stays && self.can_take_over(to.node, leader)).then_some(Step::HandOver(to.node))
+    }
+
+    /// It follows only from ranges with the same voters, because all voters must find the same.
+    fn wanted_leader(&self) -> Option<NodeId> {
+        let slice = |shard: &ShardStatus| self.layout.slice_of(Slot::of_key(&shard.start));
+        let alike = || {
+            self.alike()
+                .filter(|other| slice(other) == slice(self.shard))
+        };
+        let place = alike()
+            .filter(|other| other.start < self.shard.start)
+            .count();
+        self.layout
+            .leader_of(self.shard.kind.into(), self.group, (place, alike().count()))
+    }
+
+    /// The ranges of the same store and the same voters, with this one.
+    fn alike(&self) -> impl Iterator<Item = &ShardStatus> {
+        let own = (self.shard.kind, &self.shard.members.voters);
+        self.all
+            .iter()
+            .filter(move |other| (other.kind, &other.members.voters) == own)
     }
 
     /// Whether a voter is stopping or starting. Who leads how many ranges is about to change then.
@@ -201,32 +219,32 @@ impl<'a> Range<'a> {
         placements.any(|voter| voter.is_reachable && !voter.ready.contains(self.group))
     }
 
-    /// The voter that leads the fewest ranges, among those that can take over this one.
+    /// The wanted leader. If that cannot take over, the voter that can, and leads the fewest ranges.
     fn next_leader(&self, leader: NodeId) -> Option<NodeId> {
-        let can_lead = |node: &NodeId| {
-            let placement = self.layout.placement(*node);
-            placement.is_some_and(|placement| {
-                self.should_lead(placement)
-                    && placement.is_reachable
-                    && placement.ready.contains(self.group)
-            }) && self.shard.caught_up.contains(node)
-                && self.wanted_voters.contains(node)
-                && *node != leader
+        let wanted = self.wanted_leader();
+        let voters = self.shard.members.voters.iter().copied();
+        let able = voters.filter(|node| self.can_take_over(*node, leader));
+        let leads = |node| {
+            self.alike()
+                .filter(|other| other.leader == Some(node))
+                .count()
         };
-        let others = self.shard.members.voters.iter().copied().filter(can_lead);
-        others.min_by_key(|node| self.leads(*node))
+        able.min_by_key(|node| (Some(*node) != wanted, leads(*node)))
+    }
+
+    fn can_take_over(&self, node: NodeId, leader: NodeId) -> bool {
+        let is_fit = |one: &NodePlacement| {
+            self.should_lead(one) && one.is_reachable && one.ready.contains(self.group)
+        };
+        node != leader
+            && self.layout.placement(node).is_some_and(is_fit)
+            && self.shard.members.voters.contains(&node)
+            && self.shard.caught_up.contains(&node)
+            && self.wanted_voters.contains(&node)
     }
 
     fn should_lead(&self, placement: &NodePlacement) -> bool {
         placement.takes(self.shard.kind.into()) && placement.may_lead
-    }
-
-    /// How many ranges with the same voters a node leads. Only these do all voters see: if they counted
-    /// others too, each would think that it leads the most.
-    fn leads(&self, node: NodeId) -> usize {
-        let is_alike = |other: &&ShardStatus| other.members.voters == self.shard.members.voters;
-        let alike = self.all.iter().filter(is_alike);
-        alike.filter(|other| other.leader == Some(node)).count()
     }
 }
 

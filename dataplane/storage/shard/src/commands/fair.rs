@@ -4,9 +4,16 @@
 //! a fixed number of bytes, the quantum. What it does not use is kept for its next turn, unless its
 //! queue is empty. So over time all busy tenants send the same number of bytes, however much the
 //! others queue. The commands of one scope stay in order.
+//!
+//! The turns go to one payer after the other, and each gives its turn to the next of its tenants.
 
+use std::collections::hash_map::Entry;
 use std::collections::{HashMap, VecDeque};
+use std::ops::ControlFlow;
 
+use tessera_tenancy::Payer;
+
+use crate::commands::payers::Payers;
 use crate::machine::Scope;
 
 /// Bytes that a scope may send in one turn. Small, so that one batch contains commands of many
@@ -17,11 +24,21 @@ pub(crate) const QUANTUM_BYTES: usize = 8 * 1024;
 /// commands.
 #[derive(Debug)]
 pub(crate) struct FairQueue<T> {
+    payers: Payers,
     flows: HashMap<Scope, Flow<T>>,
-    /// The scopes with queued items. The first one has the next turn.
-    ring: VecDeque<Scope>,
+    shares: HashMap<Option<Payer>, PayerShare>,
+    /// The payers with queued items. The first one has the next turn. `None` is the group itself.
+    ring: VecDeque<Option<Payer>>,
     bytes: usize,
     /// The same without attachments.
+    held_bytes: usize,
+}
+
+/// What the tenants of one payer have queued.
+#[derive(Debug, Default)]
+struct PayerShare {
+    /// The first one has the payer's next turn.
+    ring: VecDeque<Scope>,
     held_bytes: usize,
 }
 
@@ -36,6 +53,8 @@ struct Item<T> {
 
 #[derive(Debug)]
 struct Flow<T> {
+    /// As of its first item.
+    payer: Option<Payer>,
     waiting: VecDeque<Item<T>>,
     /// The cost of these items without their attachments.
     held_bytes: usize,
@@ -45,9 +64,11 @@ struct Flow<T> {
 }
 
 impl<T> FairQueue<T> {
-    pub(crate) fn new() -> Self {
+    pub(crate) fn new(payers: Payers) -> Self {
         Self {
+            payers,
             flows: HashMap::new(),
+            shares: HashMap::new(),
             ring: VecDeque::new(),
             bytes: 0,
             held_bytes: 0,
@@ -68,15 +89,22 @@ impl<T> FairQueue<T> {
         value: T,
     ) {
         let bytes = held_bytes + attached;
-        let flow = self.flows.entry(scope.turn_taker()).or_insert_with(|| {
-            self.ring.push_back(scope.turn_taker());
-            Flow {
-                waiting: VecDeque::new(),
-                held_bytes: 0,
-                deficit: 0,
-                mid_turn: false,
-            }
+        let flow = self.flows.entry(scope.turn_taker());
+        let flow = flow.or_insert_with(|| Flow {
+            payer: payer_of(&self.payers, scope),
+            waiting: VecDeque::new(),
+            held_bytes: 0,
+            deficit: 0,
+            mid_turn: false,
         });
+        let share = self.shares.entry(flow.payer).or_default();
+        if share.ring.is_empty() {
+            self.ring.push_back(flow.payer);
+        }
+        if flow.waiting.is_empty() {
+            share.ring.push_back(scope.turn_taker());
+        }
+        share.held_bytes += held_bytes;
         flow.waiting.push_back(Item {
             scope,
             bytes,
@@ -100,22 +128,20 @@ impl<T> FairQueue<T> {
 
     /// Whether a batch without attachments would get an item.
     pub(crate) fn has_next_without_attachment(&self) -> bool {
-        let is_free = |scope| {
-            self.flows
-                .get(scope)
-                .is_some_and(|flow| !flow.is_at_attachment())
-        };
-        self.ring.iter().any(is_free)
+        self.flows.values().any(|flow| !flow.is_at_attachment())
     }
 
-    /// Whether `scope` may queue an item that costs `bytes`. No scope gets more than would be left of `bytes_max`, so
-    /// one alone gets half. An empty queue takes any item.
+    /// Whether `scope` may queue an item that costs `bytes`. The mean of what it and its payer have must not be more than would
+    /// be left of `bytes_max`. So one tenant gets half, and all tenants of a payer two thirds. An empty queue takes any item.
     pub(crate) fn has_room(&self, scope: Scope, bytes: usize, bytes_max: usize) -> bool {
-        let own = self
-            .flows
-            .get(&scope.turn_taker())
-            .map_or(0, |flow| flow.held_bytes);
-        self.is_empty() || self.held_bytes + own + bytes <= bytes_max
+        if self.is_empty() || 2 * self.held_bytes + bytes <= bytes_max {
+            return true;
+        }
+        let flow = self.flows.get(&scope.turn_taker());
+        let payer = flow.map_or_else(|| payer_of(&self.payers, scope), |flow| flow.payer);
+        let of_payer = self.shares.get(&payer).map_or(0, |share| share.held_bytes);
+        let own = flow.map_or(0, |flow| flow.held_bytes);
+        self.held_bytes + own.midpoint(of_payer) + bytes <= bytes_max
     }
 
     pub(crate) fn is_empty(&self) -> bool {
@@ -154,39 +180,79 @@ impl<T> FairQueue<T> {
             attachments_left: attachments_max,
         };
         let mut deferred = Vec::new();
-        while let Some(scope) = self.ring.pop_front() {
-            let Some(flow) = self.flows.get_mut(&scope) else {
-                continue;
-            };
-            let before = flow.held_bytes;
-            let turn = flow.serve(&mut batch);
-            self.held_bytes -= before - flow.held_bytes;
+        while let Some(payer) = self.ring.pop_front() {
+            if self.give_turn(payer, &mut batch, &mut deferred).is_break() {
+                break;
+            }
+        }
+        for (payer, scope) in deferred {
+            let share = self.shares.entry(payer).or_default();
+            if share.ring.is_empty() {
+                self.ring.push_back(payer);
+            }
+            share.ring.push_back(scope);
+        }
+        self.bytes -= batch.bytes;
+        batch.items
+    }
+
+    /// Serves the next scope of a payer that was taken from the ring, and puts the payer back if it has more. `Break`: the batch
+    /// is full.
+    fn give_turn(
+        &mut self,
+        payer: Option<Payer>,
+        batch: &mut Batch<T>,
+        deferred: &mut Vec<(Option<Payer>, Scope)>,
+    ) -> ControlFlow<()> {
+        let Entry::Occupied(mut entry) = self.shares.entry(payer) else {
+            return ControlFlow::Continue(());
+        };
+        let share = entry.get_mut();
+        if let Some(scope) = share.ring.pop_front()
+            && let Entry::Occupied(mut flow) = self.flows.entry(scope)
+        {
+            let before = flow.get().held_bytes;
+            let turn = flow.get_mut().serve(batch);
+            let taken = before - flow.get().held_bytes;
+            share.held_bytes -= taken;
+            self.held_bytes -= taken;
             match turn {
-                TurnEnd::Empty => {
-                    self.flows.remove(&scope);
-                }
-                TurnEnd::Spent => self.ring.push_back(scope),
-                TurnEnd::Deferred => deferred.push(scope),
+                TurnEnd::Empty => drop(flow.remove()),
+                TurnEnd::Spent => share.ring.push_back(scope),
+                TurnEnd::Deferred => deferred.push((payer, scope)),
                 TurnEnd::BatchFull => {
-                    self.ring.push_front(scope);
-                    break;
+                    share.ring.push_front(scope);
+                    self.ring.push_front(payer);
+                    return ControlFlow::Break(());
                 }
             }
         }
-        self.ring.extend(deferred);
-        self.bytes -= batch.bytes;
-        batch.items
+        if !share.ring.is_empty() {
+            self.ring.push_back(payer);
+        } else if share.held_bytes == 0 {
+            entry.remove();
+        }
+        ControlFlow::Continue(())
     }
 
     /// Takes all items, scope by scope.
     pub(crate) fn drain(&mut self) -> Vec<T> {
         (self.bytes, self.held_bytes) = (0, 0);
-        let Self { flows, ring, .. } = self;
-        let flows = ring.drain(..).filter_map(|scope| flows.remove(&scope));
+        let shares = self.ring.drain(..);
+        let shares = shares.filter_map(|payer| self.shares.remove(&payer));
+        let scopes = shares.flat_map(|share| share.ring);
+        let flows = scopes.filter_map(|scope| self.flows.remove(&scope));
         flows
             .flat_map(|flow| flow.waiting)
             .map(|item| item.value)
             .collect()
+    }
+}
+
+fn payer_of(payers: &Payers, scope: Scope) -> Option<Payer> {
+    match scope.turn_taker() {
+        Scope::Tenant(tenant) => Some(payers.of(tenant)),
+        Scope::Group => None,
     }
 }
 
@@ -263,145 +329,4 @@ impl<T> Flow<T> {
 }
 
 #[cfg(test)]
-mod tests {
-    use super::*;
-    use proptest::prelude::*;
-    use tessera_tenancy::TenantId;
-
-    fn tenant(number: u8) -> Scope {
-        Scope::Tenant(TenantId::from_bytes([number; 16]))
-    }
-
-    #[test]
-    fn attachments_take_no_room_and_count_for_the_turns() {
-        let mut queue = FairQueue::new();
-        for part in 0..4 {
-            assert!(queue.has_room(tenant(1), 10, 1_000));
-            queue.push_with_attachment(tenant(1), 10, 100_000, part);
-        }
-        queue.push(tenant(2), 10, 9);
-        assert_eq!(queue.bytes(), 400_050);
-        assert_eq!(queue.take_batch(1_000, 9), [(tenant(2), 9)]);
-        assert_eq!(queue.take_batch(1_000, 9), [(tenant(1), 0)]);
-        assert!(queue.has_room(tenant(1), 940, 1_000) && !queue.has_room(tenant(1), 941, 1_000));
-    }
-
-    #[test]
-    fn others_pass_a_deferred_attachment_and_its_own_scope_does_not() {
-        let mut queue = FairQueue::new();
-        queue.push(tenant(1), 10, 'a');
-        queue.push_with_attachment(tenant(1), 10, 100_000, 'B');
-        queue.push(tenant(1), 10, 'c');
-        queue.push(tenant(2), 10, 'x');
-        let mut take = |attachments_max| {
-            let batch = queue.take_batch_with_attachments(usize::MAX, 9, attachments_max);
-            let items = String::from_iter(batch.into_iter().map(|(_, item)| item));
-            (items, queue.has_next_without_attachment(), queue.is_empty())
-        };
-        assert_eq!(take(0), ("ax".into(), false, false));
-        assert_eq!(take(0), (String::new(), false, false));
-        assert_eq!(take(1), ("Bc".into(), false, true));
-    }
-
-    #[test]
-    fn scopes_take_turns_with_one_attachment_in_each_batch() {
-        let mut queue = FairQueue::new();
-        for scope in [1, 1, 1, 2, 2, 2] {
-            queue.push_with_attachment(tenant(scope), 10, 100_000, scope);
-        }
-        let batches = [(); 6].map(|()| queue.take_batch_with_attachments(usize::MAX, 9, 1));
-        let mut scopes =
-            batches.map(|batch| Vec::from_iter(batch.into_iter().map(|(_, scope)| scope)));
-        scopes.chunks_mut(2).for_each(<[_]>::sort);
-        assert_eq!(scopes, [[1], [2], [1], [2], [1], [2]]);
-    }
-
-    #[test]
-    fn one_tenant_cannot_fill_the_queue_for_another() {
-        let [first, second] = [1, 2].map(|byte| Scope::Tenant(TenantId::from_bytes([byte; 16])));
-        let mut queue = FairQueue::new();
-        let fill = |queue: &mut FairQueue<()>, scope| {
-            while queue.has_room(scope, 10, 1_000) {
-                queue.push(scope, 10, ());
-            }
-            queue.bytes()
-        };
-        assert_eq!(fill(&mut queue, first), 500);
-        assert_eq!(fill(&mut queue, second), 750);
-        assert_eq!(queue.take_batch(400, 100).len(), 40);
-        assert!(queue.has_room(first, 10, 1_000));
-    }
-
-    #[test]
-    fn the_first_batch_contains_a_command_of_a_small_tenant_although_another_one_has_queued_many() {
-        let mut queue = FairQueue::new();
-        for i in 0..10_000 {
-            queue.push(tenant(1), 1000, i);
-        }
-        queue.push(tenant(2), 100, 0);
-        let batch = queue.take_batch(64 * 1024, 4096);
-        assert!(batch.iter().any(|(scope, _)| *scope == tenant(2)));
-    }
-
-    #[test]
-    fn busy_tenants_send_the_same_number_of_bytes_whatever_the_size_of_their_commands() {
-        let mut queue = FairQueue::new();
-        let sizes = [100, 1000, 10_000, 100_000];
-        let mut sent = [0usize; 4];
-        for _ in 0..200 {
-            for (i, (scope, size)) in (0..).map(tenant).zip(sizes).enumerate() {
-                let queued = |queue: &FairQueue<usize>| {
-                    queue
-                        .flows
-                        .get(&scope)
-                        .map_or(0, |flow| flow.waiting.len() * size)
-                };
-                while queued(&queue) < 400_000 {
-                    queue.push(scope, size, i);
-                }
-            }
-            for (_, i) in queue.take_batch(256 * 1024, 4096) {
-                sent[i] += sizes[i];
-            }
-        }
-        let (least, most) = (sent.iter().min().unwrap(), sent.iter().max().unwrap());
-        assert!(most - least <= 2 * 100_000 + 2 * QUANTUM_BYTES, "{sent:?}");
-    }
-
-    #[test]
-    fn a_command_larger_than_a_batch_gets_a_batch_of_its_own() {
-        let mut queue = FairQueue::new();
-        queue.push(tenant(1), 1_000_000, 'a');
-        queue.push(tenant(2), 1_000_000, 'b');
-        assert_eq!(queue.take_batch(1000, 10).len(), 1);
-        assert_eq!(queue.take_batch(1000, 10).len(), 1);
-        assert!(queue.is_empty());
-    }
-
-    proptest! {
-        #[test]
-        fn no_item_is_lost_and_each_scope_stays_in_order(
-            pushes in prop::collection::vec((0u8..5, 1usize..50_000), 0..200),
-            bytes_max in 1usize..100_000,
-            count_max in 1usize..50,
-        ) {
-            let mut queue = FairQueue::new();
-            for (i, (scope, bytes)) in pushes.iter().enumerate() {
-                queue.push(tenant(*scope), *bytes, i);
-            }
-            let mut seen: HashMap<Scope, Vec<usize>> = HashMap::new();
-            while !queue.is_empty() {
-                let batch = queue.take_batch(bytes_max, count_max);
-                prop_assert!(!batch.is_empty() && batch.len() <= count_max);
-                let bytes: usize = batch.iter().map(|(_, i)| pushes[*i].1).sum();
-                prop_assert!(bytes <= bytes_max || batch.len() == 1);
-                for (scope, i) in batch {
-                    seen.entry(scope).or_default().push(i);
-                }
-            }
-            prop_assert_eq!(queue.bytes(), 0);
-            prop_assert_eq!(seen.values().map(Vec::len).sum::<usize>(), pushes.len());
-            prop_assert!(seen.values().all(|order| order.is_sorted()));
-        }
-    }
-}
+mod tests;

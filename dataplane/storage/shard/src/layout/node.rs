@@ -51,6 +51,7 @@ impl From<StoreKind> for Role {
 
 /// A node of the cluster, and whether it may have replicas.
 #[derive(Debug, Clone, PartialEq, Eq)]
+#[expect(clippy::struct_excessive_bools, reason = "they are independent facts")]
 pub struct NodePlacement {
     /// The node.
     pub node: NodeId,
@@ -69,8 +70,10 @@ pub struct NodePlacement {
     pub is_reachable: bool,
     /// What it may do. Use none for a node that has been down for long: others replace it, if there are enough of them.
     pub roles: Vec<Role>,
-    /// Whether it should lead ranges. Use `false` if its disk is slow or full.
+    /// Whether it should lead ranges. Use `false` if it is slow, or its disk is slow or full.
     pub may_lead: bool,
+    /// Whether it keeps the ranges that the layout wants it to lead. A node of 0.5.0 would hand them back.
+    pub leads_by_layout: bool,
     /// The groups for which it has all that it needs to serve devices and to lead.
     pub ready: PlacementGroups,
     /// The groups whose replicas it still uses. They stay, also if it should not have them any more.
@@ -92,6 +95,7 @@ impl NodePlacement {
             is_reachable: true,
             roles: Role::ALL.to_vec(),
             may_lead: true,
+            leads_by_layout: true,
             ready: PlacementGroups::ALL,
             in_use: PlacementGroups::NONE,
             reassignments: Reassignments::default(),

@@ -72,6 +72,11 @@ pub(crate) struct Peer {
 }
 
 impl Peer {
+    /// Raft suggests less than a heartbeat, but it also takes later answers. With its limit, a slow link would be a cut.
+    fn answer_max(&self) -> Duration {
+        self.group.node_link.timing.answer_max()
+    }
+
     async fn call<T: DeserializeOwned>(
         &self,
         action: RPCTypes,
@@ -160,11 +165,11 @@ impl RaftNetworkV2<Types> for Peer {
     async fn append_entries(
         &mut self,
         request: AppendEntriesRequest<Types>,
-        option: RPCOption,
+        _option: RPCOption,
     ) -> Result<AppendResult<Types>, RPCError<Types>> {
         // The answer to entries waits for a disk, and that to a heartbeat does not.
         let within = if request.entries.is_empty() {
-            option.soft_ttl()
+            self.answer_max()
         } else {
             self.group.node_link.timing.disk_answer_max()
         };
@@ -208,29 +213,29 @@ impl RaftNetworkV2<Types> for Peer {
     async fn vote(
         &mut self,
         request: VoteRequest<Types>,
-        option: RPCOption,
+        _option: RPCOption,
     ) -> Result<VoteResponse<Types>, RPCError<Types>> {
         self.check_candidate(&request)?;
         let request = Request::Vote(request);
-        let response = self.call(RPCTypes::Vote, request, option.soft_ttl()).await;
+        let response = self.call(RPCTypes::Vote, request, self.answer_max()).await;
         response.map(WireVoteResponse::into)
     }
 
     async fn pre_vote(
         &mut self,
         request: VoteRequest<Types>,
-        option: RPCOption,
+        _option: RPCOption,
     ) -> Result<VoteResponse<Types>, RPCError<Types>> {
         self.check_candidate(&request)?;
         let request = Request::PreVote(request);
-        let response = self.call(RPCTypes::Vote, request, option.soft_ttl()).await;
+        let response = self.call(RPCTypes::Vote, request, self.answer_max()).await;
         response.map(WireVoteResponse::into)
     }
 
     async fn transfer_leader(
         &mut self,
         request: TransferLeaderRequest<Types>,
-        option: RPCOption,
+        _option: RPCOption,
     ) -> Result<TransferLeaderResponse<Types>, RPCError<Types>> {
         if let Some(last) = request.last_log_id() {
             // The next leader waits for the whole log.
@@ -238,7 +243,7 @@ impl RaftNetworkV2<Types> for Peer {
         }
         let request = Request::TransferLeader(request);
         let response = self
-            .call(RPCTypes::TransferLeader, request, option.soft_ttl())
+            .call(RPCTypes::TransferLeader, request, self.answer_max())
             .await;
         response.map(WireTransferResponse::into)
     }

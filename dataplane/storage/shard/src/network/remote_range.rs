@@ -17,7 +17,7 @@ use crate::network::link::{CallError, NodeLink};
 use crate::range::{KeyRange, ShardId, StoreKind};
 use crate::runtime::watched::{self, Watched};
 use crate::state::Extent;
-use crate::wire::{ForwardOutcome, Proposed, RangeReport, RemoteRequest};
+use crate::wire::{BatchTiming, ForwardOutcome, Proposed, RangeReport, RemoteRequest};
 
 /// Sends requests about one store to the nodes that have its replicas. Cheap to clone.
 #[derive(Debug, Clone)]
@@ -137,10 +137,10 @@ impl RemoteRange {
         &self,
         to: NodeId,
         batches: &[EncodedBatch],
+        timing: BatchTiming,
         within: Duration,
     ) -> Vec<ForwardOutcome> {
-        let batches = batches.iter().map(|batch| batch.part(batch.as_bytes()));
-        let request = RemoteRequest::Propose(batches.collect());
+        let request = RemoteRequest::propose(batches, timing);
         let called = self.link.call(to, self.extent().shard, request, within);
         let Ok(proposed): Result<Proposed, _> = called.await else {
             self.link.map_outdated.notify_one();

@@ -23,7 +23,7 @@ impl Proposer {
     pub(crate) fn announce_command(&self) -> bool {
         let now = Instant::now();
         let mut queue = self.queue.lock();
-        queue.linger.note_command(now);
+        queue.linger.note_command(now, || self.pace.next_release());
         queue.delays_commands()
     }
 

@@ -15,7 +15,7 @@ use crate::network::remote_range::RemoteRange;
 use crate::raft::{NewLeaders, Raft};
 use crate::runtime::watched;
 use crate::state::Extent;
-use crate::wire::{ForwardOutcome, Request};
+use crate::wire::{BatchTiming, ForwardOutcome, Proposed, RemoteRequest, Request};
 
 /// How a proposer reaches its group, and what it knows of it.
 pub(super) enum Destination {
@@ -85,14 +85,20 @@ impl Destination {
         &self,
         to: NodeId,
         batches: Vec<EncodedBatch>,
+        timing: BatchTiming,
         within: Duration,
     ) -> Vec<ForwardOutcome> {
-        match self {
-            Self::Replica { link, .. } => {
+        match (self, timing) {
+            (Self::Replica { link, .. }, BatchTiming::AtOnce) => {
                 let request = Request::Forward(batches);
                 link.call(to, &request, within).await.unwrap_or_default()
             }
-            Self::Remote(range) => range.propose(to, &batches, within).await,
+            (Self::Replica { link, .. }, BatchTiming::Paced) => {
+                let request = Request::Remote(RemoteRequest::propose(&batches, timing));
+                let proposed = link.call::<Proposed>(to, &request, within).await;
+                proposed.map_or_default(|proposed| proposed.outcomes)
+            }
+            (Self::Remote(range), _) => range.propose(to, &batches, timing, within).await,
         }
     }
 

@@ -23,7 +23,7 @@ impl Proposer {
             if let Some(until) = queue.lingers_until().filter(|until| *until > now) {
                 return Some(until);
             }
-            queue.linger.note_batch(now);
+            queue.timing = queue.linger.note_batch(now);
             let (bytes_max, attachments_max) =
                 (queue.window.batch_bytes(), queue.attachments_allowed());
             let commands = queue.waiting.take_batch_with_attachments(

@@ -5,28 +5,26 @@ use std::pin::pin;
 use std::sync::Arc;
 use std::time::Duration;
 
-use openraft::error::ClientWriteError;
-use tessera_tenancy::NodeId;
-use tokio::sync::oneshot;
+use tessera_tenancy::{ClusterLevel, NodeId};
 use tokio::time::{Instant, sleep, sleep_until};
 
 use crate::clock::{Clock, ClusterClock};
-use crate::commands::batch::EncodedBatch;
 use crate::error::ProposeError;
-use crate::log::raft_types::{BatchReply, OnComplete, WriteResult};
+use crate::log::raft_types::BatchReply;
 use crate::machine::Scope;
 use crate::options::EngineOptions;
+use crate::options::level::KnownLevel;
 use crate::proposer::destination::Leaders;
 use crate::proposer::in_flight::BatchInFlight;
 use crate::proposer::{Phase, Proposer, Redirect, respond_all};
-use crate::raft::{Inner, Raft};
-use crate::wire::ForwardOutcome;
+use crate::wire::{BatchTiming, ForwardOutcome};
 
 /// What a proposer needs to run.
 pub(crate) struct ProposerContext {
     /// This node, if batches for it go straight to its replica.
     own_replica: Option<NodeId>,
     clock: Clock,
+    level: KnownLevel,
     /// No batch is formed before this clock is set.
     awaited_clock: Option<ClusterClock>,
     /// How long a leader on another node may take to answer.
@@ -142,7 +140,7 @@ impl Proposer {
         };
         match target {
             Target::Local => {
-                self.propose().await;
+                self.write_own().await;
                 target
             }
             Target::Remote(_) if !self.queue.lock().in_flight.has_unsent() => target,
@@ -170,36 +168,24 @@ impl Proposer {
         }
     }
 
-    async fn propose(self: &Arc<Self>) {
-        // A node without a replica never leads.
-        let Some(raft) = self.destination.raft() else {
-            return;
-        };
-        let unsent = self.queue.lock().in_flight.take_unsent();
-        for (number, batch) in unsent {
-            let sent = SentBatch {
-                proposer: Arc::clone(self),
-                number,
-                is_answered: false,
-            };
-            let done = OnComplete::new(move |result| sent.complete(result));
-            // If Raft has stopped, the closure is dropped, and with it `SentBatch`.
-            let write = |raft: Inner| async move { raft.client_write_ff(batch, Some(done)).await };
-            drop(raft.call(write).await);
-        }
-    }
-
     async fn forward(
         &self,
         context: &ProposerContext,
         new_leaders: &mut Leaders,
         leader: NodeId,
     ) -> Target {
-        let unsent = self.queue.lock().in_flight.take_unsent();
+        let (unsent, timing) = {
+            let mut queue = self.queue.lock();
+            (queue.in_flight.take_unsent(), queue.timing)
+        };
+        let timing = match context.level.allows(ClusterLevel::PACE_AND_LONG_LEASES) {
+            true => timing,
+            false => BatchTiming::AtOnce,
+        };
         let (numbers, batches): (Vec<_>, Vec<_>) = unsent.into_iter().unzip();
         let calling = self
             .destination
-            .forward(leader, batches, context.forward_timeout);
+            .forward(leader, batches, timing, context.forward_timeout);
         self.queue.lock().is_forwarding = true;
         // A leader that has died does not answer. The next one gets the batches as soon as it is known.
         let (outcomes, next): (Vec<ForwardOutcome>, _) = tokio::select! {
@@ -208,7 +194,11 @@ impl Proposer {
             outcomes = calling => (outcomes, None),
             never = self.submit_overdue() => match never {},
         };
-        self.queue.lock().is_forwarding = false;
+        {
+            let mut queue = self.queue.lock();
+            queue.is_forwarding = false;
+            queue.linger.note_response(Some(Instant::now()));
+        }
         let mut target = Target::Remote(leader);
         if outcomes.len() != numbers.len() {
             let mut queue = self.queue.lock();
@@ -235,7 +225,7 @@ impl Proposer {
     }
 
     /// Handles the group's reply to a batch.
-    fn handle_reply(&self, number: u64, reply: BatchReply) {
+    pub(super) fn handle_reply(&self, number: u64, reply: BatchReply) {
         let answered = match reply {
             BatchReply::Answers(answers) => Ok(answers),
             BatchReply::Nothing => Ok(Vec::new()),
@@ -358,6 +348,7 @@ impl ProposerContext {
         Self {
             own_replica: Some(options.node),
             clock: Arc::clone(&options.clock),
+            level: options.level.clone(),
             // The clock of a node that is alone is set before it serves, and its stores may propose while they open.
             awaited_clock: options
                 .transport
@@ -398,79 +389,5 @@ impl ProposerContext {
             }
             Some(_) | None => Target::Unknown(Instant::now() + self.retry_delay),
         }
-    }
-}
-
-/// A batch that was given to Raft on this node.
-struct SentBatch {
-    proposer: Arc<Proposer>,
-    number: u64,
-    is_answered: bool,
-}
-
-impl SentBatch {
-    /// Called when the batch is applied, or when Raft refuses it.
-    fn complete(mut self, result: WriteResult) {
-        self.is_answered = true;
-        match outcome(result) {
-            ForwardOutcome::Reply(reply) => self.proposer.handle_reply(self.number, reply),
-            ForwardOutcome::NotLeader(leader) => {
-                let mut queue = self.proposer.queue.lock();
-                queue.in_flight.set_unsent(self.number);
-                queue.redirect = Some(Redirect(leader));
-            }
-            ForwardOutcome::Ended => {}
-        }
-        if !self.proposer.queue.lock().awaits_commands() {
-            self.proposer.wake.notify_one();
-        }
-    }
-}
-
-impl Drop for SentBatch {
-    /// Raft has stopped and dropped the batch.
-    fn drop(&mut self) {
-        if !self.is_answered {
-            let is_fenced = self.proposer.fence.is_tripped();
-            self.proposer.end(if is_fenced {
-                &ProposeError::Fenced
-            } else {
-                &ProposeError::Closed
-            });
-        }
-    }
-}
-
-/// Proposes batches of another node's proposer, in order. Returns the outcome of each.
-pub(crate) async fn forward(raft: &Raft, batches: Vec<EncodedBatch>) -> Vec<ForwardOutcome> {
-    let mut waiting = Vec::with_capacity(batches.len());
-    for batch in batches {
-        let (told, answered) = oneshot::channel();
-        let done = OnComplete::new(move |result| {
-            // If this fails, nobody waits for the outcome any more.
-            drop(told.send(outcome(result)));
-        });
-        // If Raft has stopped, the closure is dropped, and the receiver returns an error.
-        let write = |raft: Inner| async move { raft.client_write_ff(batch, Some(done)).await };
-        drop(raft.call(write).await);
-        waiting.push(answered);
-    }
-    let mut outcomes = Vec::with_capacity(waiting.len());
-    for answered in waiting {
-        outcomes.push(answered.await.unwrap_or(ForwardOutcome::Ended));
-    }
-    outcomes
-}
-
-fn outcome(result: WriteResult) -> ForwardOutcome {
-    match result {
-        Ok(response) => ForwardOutcome::Reply(response.data),
-        Err(
-            ClientWriteError::ForwardToLeader(forward)
-            | ClientWriteError::LogEntryDiscarded(forward),
-        ) => ForwardOutcome::NotLeader(forward.leader_id),
-        Err(
-            ClientWriteError::ChangeMembershipError(_) | ClientWriteError::PreconditionFailed(_),
-        ) => ForwardOutcome::NotLeader(None),
     }
 }

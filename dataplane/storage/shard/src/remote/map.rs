@@ -28,7 +28,7 @@ const PAUSE_MAX: Duration = Duration::from_secs(1);
 /// The shortest one, which is used while a range has no leader that answers.
 const PAUSE_MIN: Duration = Duration::from_millis(50);
 /// How long a round waits for a node.
-const ANSWER_WAIT_MAX: Duration = Duration::from_millis(500);
+const ANSWER_WAIT_MAX: Duration = Duration::from_secs(1);
 
 /// Runs until the store is dropped.
 pub(super) async fn keep_current(store: Weak<RemoteStore>, link: StoreLink, layouts: Layouts) {

@@ -19,8 +19,8 @@ use crate::wire::{Extracted, RemoteRequest};
 const OPEN_PER_TENANT_MAX: usize = 32;
 /// For how long a query is repeated: longer than an election.
 const REPEATED_FOR: Duration = Duration::from_secs(5);
-/// How long one call may take.
-const ANSWER_WAIT_MAX: Duration = Duration::from_secs(1);
+/// How long one call may take. With a confirmation of the leader, that is up to three round trips.
+const ANSWER_WAIT_MAX: Duration = Duration::from_secs(2);
 /// Pause before it is repeated.
 const RETRY_PAUSE: Duration = Duration::from_millis(20);
 

@@ -22,7 +22,7 @@ const ANSWER_WAIT_MAX: Duration = Duration::from_secs(2);
 /// Pause after a call without an answer.
 const RETRY_PAUSE: Duration = Duration::from_millis(50);
 /// How long a node tries to catch up: the time of a split or a hand-over, and of finding the new leader.
-const CATCH_UP_MAX: Duration = Duration::from_secs(2);
+const CATCH_UP_MAX: Duration = Duration::from_secs(4);
 /// Notices that the watcher gets before other tasks may run.
 const NOTICES_PER_TURN: usize = 256;
 

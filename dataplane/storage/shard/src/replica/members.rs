@@ -302,6 +302,7 @@ impl Replica {
             .await;
         triggered.map_err(|_ended| self.stopped_change_error())?;
         // The new leader is ready when it confirms a read.
+        let within = self.timing.confirmation_max();
         let asked = async {
             loop {
                 let confirmed: Result<u64, CallError> =
@@ -312,7 +313,7 @@ impl Replica {
                 tokio::time::sleep(self.timing.heartbeat / 2).await;
             }
         };
-        let led = tokio::time::timeout(within * 2, asked).await;
+        let led = tokio::time::timeout(within + self.timing.answer_max(), asked).await;
         led.map_err(|_late| ChangeError::Unavailable)
     }
 }

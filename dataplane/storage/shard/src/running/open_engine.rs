@@ -13,6 +13,7 @@ use crate::disk::measure::{MeasuredFile, measure_room};
 use crate::disk::space::{DiskState, KeptFree, MEASURE_INTERVAL, MEASURE_PAUSE, SharedDiskGauge};
 use crate::error::OpenError;
 use crate::log::{read_owner, write_owner};
+use crate::network::slowness::Slowness;
 use crate::range::slots::{SLOTS, Slot};
 use crate::range::{StoreKind, initial_ranges};
 use crate::replica::{Replica, ReplicaSetup};
@@ -27,6 +28,7 @@ pub(crate) struct OpenEngine {
     /// `None` on a simulated disk.
     pub(crate) folder: Option<Folder>,
     pub(crate) walks: Walks,
+    pub(crate) slowness: Arc<Slowness>,
     /// A task measures how full the disk is.
     pub(crate) is_measured: AtomicBool,
     pub(crate) kept: KeptFree,
@@ -235,6 +237,9 @@ impl OpenEngine {
         }
         if matches!(request, Request::Remote(RemoteRequest::Weights)) {
             return Ok(answer(&self.weigh().ok_or(Refusal::Unavailable)?));
+        }
+        if matches!(request, Request::Remote(RemoteRequest::Ping)) {
+            return Ok(answer(&self.slowness.is_quick()));
         }
         let store = self.store(envelope.kind).ok_or(Refusal::Unavailable)?;
         serve(store, &self.walks, envelope.shard, request).await

@@ -15,7 +15,7 @@ use crate::raft::{Inner, RunToCompletion};
 use crate::range::ShardId;
 use crate::running::open_store::OpenStore;
 use crate::runtime::walks::Walks;
-use crate::wire::{Refusal, Request, answer};
+use crate::wire::{BatchTiming, Refusal, Request, answer};
 
 pub(crate) async fn serve(
     store: Arc<OpenStore>,
@@ -89,7 +89,9 @@ async fn serve_replica(
             let call = |raft: Inner| async move { raft.handle_transfer_leader(transfer).await };
             raft_answer(raft.call(call).await.map(WireTransferResponse::from))
         }
-        Request::Forward(batches) => Ok(answer(&replica.forward(batches).await)),
+        Request::Forward(batches) => {
+            Ok(answer(&replica.forward(batches, BatchTiming::AtOnce).await))
+        }
         Request::ReadIndex => {
             let index = replica.read_index().await.ok_or(Refusal::Unavailable)?;
             // The caller now waits until its replica has applied this index.

@@ -8,7 +8,7 @@
 //!                                      ^────── not finished ──────┘
 //! ```
 //!
-//! So a short walk waits for at most one step of each other tenant, however long their walks are.
+//! So a short walk waits for at most one step of each other payer, however long their walks are.
 
 use std::collections::HashMap;
 use std::fmt;
@@ -24,6 +24,7 @@ use tokio::sync::{OwnedSemaphorePermit, Semaphore, oneshot};
 use tokio::time::Instant;
 
 use crate::commands::fair::{FairQueue, QUANTUM_BYTES};
+use crate::commands::payers::Payers;
 use crate::machine::Scope;
 use crate::runtime::workers::Workers;
 
@@ -100,14 +101,14 @@ struct WalkQueue {
 type Walk = Box<dyn FnMut() -> ControlFlow<()> + Send>;
 
 impl Walks {
-    pub(crate) fn new(workers: Workers) -> Self {
+    pub(crate) fn new(workers: Workers, payers: Payers) -> Self {
         let cores = std::thread::available_parallelism().map_or(1, NonZeroUsize::get);
-        Self::on_threads(workers, cores.div_ceil(CORES_PER_THREAD))
+        Self::on_threads(workers, cores.div_ceil(CORES_PER_THREAD), payers)
     }
 
-    fn on_threads(workers: Workers, threads_max: usize) -> Self {
+    fn on_threads(workers: Workers, threads_max: usize, payers: Payers) -> Self {
         let queue = WalkQueue {
-            waiting: FairQueue::new(),
+            waiting: FairQueue::new(payers),
             threads: 0,
             semaphores: HashMap::new(),
         };

@@ -4,6 +4,7 @@ use bytes::Bytes;
 use serde::{Deserialize, Deserializer, Serialize};
 
 use super::ForwardOutcome;
+use crate::commands::batch::EncodedBatch;
 use crate::disk::space::DiskRoom;
 use crate::machine::extract::{Extract, Query};
 use crate::machine::interests::SubjectFilter;
@@ -47,6 +48,28 @@ pub(crate) enum RemoteRequest {
         /// As in a query.
         at_least: Option<u64>,
     },
+    /// [`Propose`](Self::Propose) for batches that are [paced](BatchTiming::Paced).
+    ProposePaced(Vec<Bytes>),
+    /// Answered with whether the receiver has lately had a quick answer from any node. It is about no store.
+    Ping,
+}
+
+impl RemoteRequest {
+    pub(crate) fn propose(batches: &[EncodedBatch], timing: BatchTiming) -> Self {
+        let batches = Vec::from_iter(batches.iter().map(|batch| batch.part(batch.as_bytes())));
+        match timing {
+            BatchTiming::AtOnce => Self::Propose(batches),
+            BatchTiming::Paced => Self::ProposePaced(batches),
+        }
+    }
+}
+
+/// When a leader commits a batch.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(crate) enum BatchTiming {
+    AtOnce,
+    /// Together with others, a few milliseconds after its last such commit.
+    Paced,
 }
 
 /// What a watch asks for.

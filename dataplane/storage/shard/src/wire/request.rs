@@ -214,9 +214,12 @@ impl Request {
             | Self::TransferLeader(_)
             | Self::ReadIndex
             | Self::ReplicatedIndex
+            | Self::Remote(RemoteRequest::Ping)
             | Self::RemoveReplica(_) => Lane::Urgent,
             Self::Snapshot(_) | Self::Compare(_) => Lane::Bulk,
-            Self::Remote(RemoteRequest::Ranges | RemoteRequest::Propose(_)) => Lane::Log,
+            Self::Remote(
+                RemoteRequest::Ranges | RemoteRequest::Propose(_) | RemoteRequest::ProposePaced(_),
+            ) => Lane::Log,
             Self::Remote(
                 RemoteRequest::Query { .. }
                 | RemoteRequest::Watch { .. }
@@ -234,7 +237,9 @@ impl Request {
             Self::Append(append) => append.entries.iter().map(crate::log::payload_bytes).sum(),
             Self::Forward(batches) => batches.iter().map(EncodedBatch::len).sum(),
             Self::Snapshot(part) => part.bytes.len(),
-            Self::Remote(RemoteRequest::Propose(batches)) => batches.iter().map(Bytes::len).sum(),
+            Self::Remote(
+                RemoteRequest::Propose(batches) | RemoteRequest::ProposePaced(batches),
+            ) => batches.iter().map(Bytes::len).sum(),
             Self::Remote(_)
             | Self::Compare(_)
             | Self::Vote(_)

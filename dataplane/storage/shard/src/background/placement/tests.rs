@@ -1,5 +1,7 @@
 //! The rule, on ranges whose changes succeed at once.
 
+mod leaders;
+
 use bytes::Bytes;
 use proptest::prelude::*;
 use tessera_tenancy::TenantId;
@@ -169,12 +171,6 @@ impl Cluster {
                 assert!(voters.iter().all(|voter| all_able.contains(voter)));
                 let possible = self.zones_of(able.iter().chain(voters));
                 assert_eq!(self.zones_of(voters.iter()), possible.min(NODES_PER_SLICE));
-            }
-            let leader = range.leader.unwrap();
-            for other in voters.iter().filter(|voter| able.contains(voter)) {
-                let is_fair =
-                    self.leads(leader, voters) < self.leads(*other, voters) + LEADS_MORE_MIN;
-                assert!(is_fair, "{leader} leads more than {other}");
             }
         }
     }
@@ -466,50 +462,4 @@ fn a_replica_stays_while_its_node_uses_it() {
         cluster.settle();
         assert_eq!(cluster.ranges[0].members.learners, learners);
     }
-}
-
-#[test]
-fn leaders_are_not_balanced_while_a_voter_stops_or_starts() {
-    let mut cluster = one_range((1..=3).map(active).collect());
-    cluster.ranges = vec![cluster.ranges[0].clone(); 4];
-    cluster.placements[2].ready = PlacementGroups::NONE;
-    for (is_reachable, leads) in [(true, 4), (false, 2)] {
-        cluster.placements[2].is_reachable = is_reachable;
-        cluster.settle();
-        assert_eq!(cluster.leads(NodeId(1), &[1, 2, 3].map(NodeId)), leads);
-    }
-}
-
-#[test]
-fn a_chosen_leader_keeps_its_ranges_unless_it_is_not_fit_to_lead() {
-    let mut cluster = one_range((1..=3).map(active).collect());
-    cluster.ranges[0].is_chosen_leader = true;
-    cluster.ranges = vec![cluster.ranges[0].clone(); 3];
-    for (may_lead, leads) in [(true, 3), (false, 0)] {
-        cluster.placements[0].may_lead = may_lead;
-        cluster.settle();
-        assert_eq!(cluster.leads(NodeId(1), &[1, 2, 3].map(NodeId)), leads);
-    }
-}
-
-#[test]
-fn the_leader_of_routes_stays_while_a_voter_is_down() {
-    let mut cluster = one_range((1..=3).map(active).collect());
-    cluster.ranges[0].kind = StoreKind::Dist;
-    cluster.ranges = vec![cluster.ranges[0].clone(); 3];
-    for (is_reachable, leads) in [(false, 3), (true, 1)] {
-        cluster.placements[2].is_reachable = is_reachable;
-        cluster.settle();
-        assert_eq!(cluster.leads(NodeId(1), &[1, 2, 3].map(NodeId)), leads);
-    }
-}
-
-#[test]
-fn a_leader_of_routes_with_a_bad_disk_hands_over_also_while_a_voter_is_behind() {
-    let mut cluster = one_range((1..=3).map(active).collect());
-    cluster.ranges[0].kind = StoreKind::Dist;
-    cluster.placements[0].may_lead = false;
-    cluster.placements[2].is_reachable = false;
-    cluster.settle();
-    assert_eq!(cluster.leads(NodeId(2), &[1, 2, 3].map(NodeId)), 1);
 }

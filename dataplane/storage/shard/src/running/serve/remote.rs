@@ -21,7 +21,7 @@ use crate::running::open_store::OpenStore;
 use crate::runtime::walks::{StepBudget, Walks};
 use crate::state::View;
 use crate::wire::{
-    Extracted, FrozenView, NoticesAfter, Proposed, RangeReport, RangeReports, Refusal,
+    BatchTiming, Extracted, FrozenView, NoticesAfter, Proposed, RangeReport, RangeReports, Refusal,
     RemoteRequest, WatchOptions, Watched, answer,
 };
 
@@ -39,7 +39,12 @@ pub(super) async fn serve(
     let replica = store.replicas().get(shard).ok_or(Refusal::UnknownShard);
     Ok(match request {
         RemoteRequest::Ranges => answer(&report(store)),
-        RemoteRequest::Propose(batches) => answer(&propose(store, &*replica?, batches).await),
+        RemoteRequest::Propose(batches) => {
+            answer(&propose(store, &*replica?, batches, BatchTiming::AtOnce).await)
+        }
+        RemoteRequest::ProposePaced(batches) => {
+            answer(&propose(store, &*replica?, batches, BatchTiming::Paced).await)
+        }
         RemoteRequest::Query {
             tenant,
             at_least,
@@ -76,8 +81,8 @@ pub(super) async fn serve(
             let extracted = frozen.ok_or(Refusal::Unavailable)?.extract(query).await;
             answer(&extracted.map_err(|_failed| Refusal::Unavailable)?)
         }
-        // The engine answers it, because it is about all stores.
-        RemoteRequest::Weights => return Err(Refusal::Malformed),
+        // The engine answers these, because they are about no single store.
+        RemoteRequest::Weights | RemoteRequest::Ping => return Err(Refusal::Malformed),
     })
 }
 
@@ -100,13 +105,18 @@ fn report(store: &OpenStore) -> RangeReports {
     }
 }
 
-async fn propose(store: &OpenStore, replica: &Replica, batches: Vec<Bytes>) -> Proposed {
+async fn propose(
+    store: &OpenStore,
+    replica: &Replica,
+    batches: Vec<Bytes>,
+    timing: BatchTiming,
+) -> Proposed {
     // A batch cannot be refused, because its number must be used. But the disk is measured sooner when much is stored.
     let bytes = batches.iter().map(Bytes::len).sum();
     store.gauge().take(DiskUse::Stores, bytes);
     let batches = batches.into_iter().map(EncodedBatch::from_stored);
     Proposed {
-        outcomes: replica.forward(batches.collect()).await,
+        outcomes: replica.forward(batches.collect(), timing).await,
         index: replica.state.group.applied_index(),
         disk: store.gauge().room(),
     }

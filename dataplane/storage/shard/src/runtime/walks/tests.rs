@@ -49,7 +49,7 @@ async fn steps_beside(walks: &Walks, of: TenantId, own_steps: usize, beside: &En
 
 #[tokio::test]
 async fn endless_reads_of_one_tenant_run_one_step_for_each_step_of_another() {
-    let walks = Walks::on_threads(Workers::Tasks, 1);
+    let walks = Walks::on_threads(Workers::Tasks, 1, Payers::default());
     let endless = Endless::default();
     // There are more walks than permits.
     let running: Vec<_> = (0..WALKS_OF_TENANT_MAX * 3)
@@ -76,7 +76,7 @@ async fn endless_reads_of_one_tenant_run_one_step_for_each_step_of_another() {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn threads_end_when_no_step_is_queued_and_start_again() {
-    let walks = Walks::on_threads(Workers::Threads, 2);
+    let walks = Walks::on_threads(Workers::Threads, 2, Payers::default());
     let endless = Endless::default();
     for _ in 0..3 {
         endless.is_over.store(false, Ordering::Relaxed);
@@ -95,7 +95,7 @@ async fn threads_end_when_no_step_is_queued_and_start_again() {
 
 #[tokio::test]
 async fn a_long_read_ends_if_it_panics_or_its_caller_is_gone() {
-    let walks = Walks::on_threads(Workers::Tasks, 1);
+    let walks = Walks::on_threads(Workers::Tasks, 1, Payers::default());
     let panicked = walks.run(tenant(1), |_| -> ControlFlow<()> { panic!("made up") });
     assert_eq!(panicked.await, None);
     let endless = Endless::default();
