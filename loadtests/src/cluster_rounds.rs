@@ -273,9 +273,10 @@ impl Rounds<'_> {
         let (on_others, on_it) = probes.end(node).await?;
         clients.set_health(Health::Healthy);
         let ranges = self.machines.settled().await?.ranges.len();
-        if fault.moves_tenants() {
-            clients.tenants_moved_since(begun);
-        }
+        ensure!(
+            !fault.only_moves_data() || on_others.reconnects + on_it.reconnects == 0,
+            "a connection has ended on a node that stays: {on_it:?}, {on_others:?}"
+        );
         ensure!(
             ranges <= ranges_before || !self.seen.contains_key(&fault),
             "{fault:?} has added ranges although it has happened before: {ranges} after {ranges_before}"

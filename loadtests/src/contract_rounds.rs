@@ -314,11 +314,6 @@ impl Clients {
         self.world.recorder.cut_off_for(lasts + REUNITED_AFTER);
     }
 
-    /// Tenants may have moved to other nodes since this time.
-    pub(crate) fn tenants_moved_since(&self, since: tokio::time::Instant) {
-        self.world.recorder.tenants_moved_since(since);
-    }
-
     /// Records which faults the service may suffer from now on.
     pub(crate) fn set_health(&self, health: Health) {
         self.world.recorder.event(Event::Health(health));

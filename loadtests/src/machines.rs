@@ -185,17 +185,6 @@ impl Machines {
         self.start_with(node, options).await
     }
 
-    /// The same for a new node with these roles, separated by commas.
-    pub(crate) async fn start_with_roles(
-        &mut self,
-        node: usize,
-        roles: &str,
-    ) -> anyhow::Result<()> {
-        let mut options = self.first_options().await?;
-        options.push(format!("--roles={roles}"));
-        self.start_with(node, options).await
-    }
-
     /// Without data, a node joins through one that runs, or begins the cluster.
     pub(crate) async fn start(&mut self, node: usize) -> anyhow::Result<()> {
         let options = match self.data_folder(node).exists() {

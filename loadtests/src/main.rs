@@ -59,7 +59,7 @@ use anyhow::{Context as _, ensure};
 use clap::{Parser, Subcommand};
 
 use crate::compare::pairs;
-use crate::scaling::{cluster_cost, ephemeral_share, fleet, spread_tenant};
+use crate::scaling::{cluster_cost, ephemeral_share, fleet, spread_tenant, steady_load};
 use crate::target::TargetOptions;
 
 /// Measures an MQTT broker.
@@ -112,6 +112,8 @@ enum Scenario {
     ClusterRounds(cluster_rounds::ClusterOptions),
     /// Measures CPU time, disk and memory of each node, in clusters of different sizes with the same work. Needs root
     ClusterCost(cluster_cost::ClusterCostOptions),
+    /// Measures the CPU time of a stored message at a fixed rate, in clusters of different sizes. Needs root
+    SteadyLoad(steady_load::SteadyLoadOptions),
     /// Fills a cluster, and measures how soon a new ephemeral node serves a stored session. Needs root
     EphemeralStart(ephemeral_start::EphemeralOptions),
     /// Connects one tenant's devices to 3, 6 and 9 ephemeral nodes, and measures each node's share. Needs root
@@ -181,6 +183,7 @@ async fn main() -> anyhow::Result<()> {
             report.check()
         }
         Scenario::ClusterCost(options) => options.run().await,
+        Scenario::SteadyLoad(options) => options.run().await,
         Scenario::EphemeralStart(options) => options.run().await,
         Scenario::EphemeralShare(options) => options.run().await,
         Scenario::Fleet(options) => options.run().await,

@@ -14,6 +14,7 @@ use std::time::Duration;
 
 use anyhow::ensure;
 use clap::{Args, ValueEnum as _};
+use futures_util::future::try_join_all;
 
 use self::noise::{Noise, Shape};
 use self::quiet::Latencies;
@@ -127,12 +128,20 @@ impl NeighbourOptions {
                 column.add_alone(self.quiet(&quiet.user).await?);
                 for (at, &shape) in self.shapes().iter().enumerate() {
                     let name = format!("noisy-{plan}-{at}-{round}");
-                    let noisy = installation.create_tenant(&name, plan).await?;
+                    let noisy = installation
+                        .create_company(&name, plan, shape.tenants())
+                        .await?;
                     if shape == Shape::LargeStoredMessages {
-                        installation.allow_largest_packets(&noisy).await?;
+                        installation.allow_largest_packets(&noisy[0]).await?;
                     }
-                    let measured = self.beside(shape, &quiet.user, &noisy.user).await;
-                    installation.delete_tenant(noisy).await?;
+                    let users = Vec::from_iter(noisy.iter().map(|tenant| &tenant.user));
+                    let measured = self.beside(shape, &quiet.user, &users).await;
+                    try_join_all(
+                        noisy
+                            .into_iter()
+                            .map(|tenant| installation.delete_tenant(tenant)),
+                    )
+                    .await?;
                     column.add(measured?);
                 }
             }
@@ -148,7 +157,7 @@ impl NeighbourOptions {
             column.add_alone(self.quiet(&anybody).await?);
             for &shape in self.shapes().iter().filter(|shape| shape.is_mqtt()) {
                 let anybody = User::anybody(&peer.start(Transport::Tcp).await?);
-                match self.beside(shape, &anybody, &anybody).await {
+                match self.beside(shape, &anybody, &[&anybody]).await {
                     Ok(measured) => column.add(measured),
                     Err(error) => column.fail(shape, &error),
                 }
@@ -161,7 +170,7 @@ impl NeighbourOptions {
         &self,
         shape: Shape,
         quiet: &User,
-        noisy: &User,
+        noisy: &[&User],
     ) -> anyhow::Result<Measurement> {
         let before = self.quiet(quiet).await?;
         let noise = Noise::start(shape, noisy)?;

@@ -1,6 +1,6 @@
 //! Loads two tenants that have the same nodes, and watches the cluster move them apart.
 //!
-//! Six nodes store, and three serve devices. Every tenant has a publisher and a stored session, which connect once. The run
+//! The cluster has six ordinary nodes. Every tenant has a publisher and a stored session, which connect once. The run
 //! fails if a connection ends, or a message is missing or out of order.
 
 use std::collections::BTreeMap;
@@ -21,9 +21,7 @@ use crate::machines::{self, Machines, Version, mqtt_address};
 use crate::target::Target;
 use crate::{cpu, report};
 
-/// The nodes that store have the first numbers.
-const STORE_NODES: usize = 6;
-const DEVICE_NODES: usize = 3;
+const NODES: usize = 6;
 /// So many that two are in different ranges on the same nodes.
 const TENANTS: usize = 32;
 const TOPIC: &str = "readings";
@@ -55,7 +53,7 @@ struct Outcome {
 struct Moves {
     /// From the beginning of the load until no node has both tenants.
     seconds: u64,
-    /// Of each node that stores.
+    /// Of each node.
     cpu_percent_before: Vec<u128>,
     cpu_percent_after: Vec<u128>,
 }
@@ -83,7 +81,7 @@ impl RebalancingOptions {
     }
 
     async fn measure(&self, machines: &mut Machines) -> anyhow::Result<Outcome> {
-        start_nodes(machines).await?;
+        machines.start_up_to(NODES).await?;
         let ready = machines.control_plane.ready_file();
         let mut others = tenants::make(&ready, "tenant", TENANTS).await?;
         let busy = take_pair_with_same_nodes(machines, &mut others).await?;
@@ -108,21 +106,6 @@ impl RebalancingOptions {
             other_tenants,
         })
     }
-}
-
-async fn start_nodes(machines: &mut Machines) -> anyhow::Result<()> {
-    for node in 0..STORE_NODES {
-        machines.start_with_roles(node, "dist,inbox,retain").await?;
-    }
-    let for_devices = STORE_NODES..STORE_NODES + DEVICE_NODES;
-    for node in for_devices.clone() {
-        machines.start_with_roles(node, "devices").await?;
-    }
-    machines.settled().await?;
-    for node in for_devices {
-        machines.serves(node).await?;
-    }
-    machines.settled().await.map(drop)
 }
 
 /// The range of a tenant's sessions.
@@ -168,7 +151,7 @@ async fn watch_moves(machines: &Machines, [one, other]: &[Access; 2]) -> anyhow:
 
 async fn cpu_percent(machines: &Machines) -> anyhow::Result<Vec<u128>> {
     let used = || -> anyhow::Result<Vec<Duration>> {
-        (0..STORE_NODES)
+        (0..NODES)
             .map(|node| cpu::used(&[machines.pid(node)?]))
             .collect()
     };
@@ -185,7 +168,7 @@ async fn work(
     pause: Duration,
     is_over: &watch::Sender<bool>,
 ) -> anyhow::Result<Seen> {
-    let nodes = (STORE_NODES..STORE_NODES + DEVICE_NODES).cycle();
+    let nodes = (0..NODES).cycle();
     let targets = tenants.iter().zip(nodes);
     let working =
         targets.map(|(tenant, node)| exchange(tenant.at(mqtt_address(node)), pause, is_over));

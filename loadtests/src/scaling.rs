@@ -2,6 +2,7 @@
 //!
 //! Each command is a [`Load`] with its topologies:
 //! - [`cluster_cost`]: many tenants on permanent nodes.
+//! - [`steady_load`]: single messages at a fixed rate.
 //! - [`spread_tenant`]: one spread tenant on permanent nodes.
 //! - [`ephemeral_share`]: the devices of one tenant on ephemeral nodes.
 //! - [`fleet`]: 100,000 devices, while nodes are killed.
@@ -13,6 +14,7 @@ pub(crate) mod ephemeral_share;
 pub(crate) mod fleet;
 mod nodes;
 pub(crate) mod spread_tenant;
+pub(crate) mod steady_load;
 
 use std::time::Duration;
 

@@ -430,7 +430,7 @@ type ClusterMember struct {
 	Bytes int64 `json:"bytes"`
 	// Devices that it serves.
 	Connections int64 `json:"connections"`
-	// Devices that are connected to it, and that another node serves.
+	// Always 0 since 0.6.0, because every node serves every tenant.
 	ConnectionsPassedOn int64 `json:"connections_passed_on"`
 	// The id of the only tenant that it has, if it is a dedicated node.
 	DedicatedTo string `json:"dedicated_to,omitzero"`
@@ -3588,7 +3588,7 @@ type TenantNode struct {
 	ReceivedPerSecond int64 `json:"received_per_second"`
 	// Bytes of the tenant's retained messages in its replicas.
 	RetainedBytes int64 `json:"retained_bytes"`
-	// Whether it takes new connections of the tenant itself. Other nodes forward them.
+	// Whether it takes new connections of the tenant.
 	ServesDevices bool `json:"serves_devices"`
 	// Its zone, if it has one.
 	Zone string `json:"zone,omitzero"`

@@ -93,16 +93,9 @@ async fn a_command_arrives_once_through_any_node_without_the_control_plane_and_a
     }
 
     drop((stopped, keeper));
-    until("a node forwards the connection of a login", || async {
-        for url in urls {
-            send(url, &backend, ("other", None)).await;
-        }
-        let status = sandbox.tessera("cluster status -o json").await.stdout;
-        let status: Value = serde_json::from_slice(&status).unwrap_or_default();
-        let mut members = status["members"].as_array().into_iter().flatten();
-        members.any(|member| member["connections_passed_on"].as_u64() > Some(0))
-    })
-    .await;
+    for url in urls {
+        send(url, &backend, ("other", None)).await;
+    }
     let name = backend.username.split_once('.').unwrap().1;
     let line = format!("api delete_credential tenant=demo credential={name}");
     let deleted = sandbox.tessera(&line).await;

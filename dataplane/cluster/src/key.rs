@@ -112,12 +112,6 @@ pub(crate) fn node_name(node: NodeId) -> String {
     format!("{:016x}.tessera.internal", node.0)
 }
 
-/// The node that has this [name](node_name).
-pub(crate) fn named_node(name: &str) -> Option<NodeId> {
-    let number = name.strip_suffix(".tessera.internal")?;
-    u64::from_str_radix(number, 16).ok().map(NodeId)
-}
-
 /// The kind of key that costs the least in a handshake.
 fn new_key() -> Result<KeyPair, rcgen::Error> {
     KeyPair::generate_for(&PKCS_ECDSA_P256_SHA256)

@@ -18,7 +18,6 @@
 //! - `wire`: frames and their bytes.
 //! - [`ClusterKey`], `tls`: who may connect. [`Life`]: why a node with a restored disk may not.
 //! - [`ClusterKeys`]: how the key is replaced.
-//! - [`Link::open_stream`]: a connection of its own for the bytes of one device.
 //! - [`join`], [`JoinToken`], [`JoinSecret`]: how a new node becomes a member. [`MemberFolder`]: what a member has on
 //!   its disk.
 //! - [`operate`]: how an operator asks a member. `guest`: the protocol for this and for joining.
@@ -77,7 +76,7 @@ pub use join_token::{JoinToken, NoJoinToken};
 pub use key::{ClusterKey, KeyError};
 pub use keys::{ClusterKeys, KeyStep};
 pub use life::{KnownLives, Life, Outdated};
-pub use link::{ArrivedStream, Link, LinkOptions};
+pub use link::{Link, LinkOptions};
 pub use members::{Member, MemberChange, MemberStatus, MembersError, Membership, Record, Standing};
 pub use operate::{OperateError, operate};
 pub use pump::FrameCounter;

@@ -7,7 +7,6 @@ mod gone;
 mod listen;
 mod outages;
 mod own_address;
-mod streams;
 
 use std::collections::HashMap;
 use std::net::IpAddr;
@@ -22,7 +21,7 @@ use tessera_shard::{GoneNodes, KnownLevel, Lane, Transport, TransportError};
 use tessera_tenancy::{ClusterId, ClusterLevel, NodeId};
 use tokio::net::TcpListener;
 use tokio::runtime::Handle;
-use tokio::sync::{mpsc, oneshot, watch};
+use tokio::sync::{oneshot, watch};
 use tokio::time::Instant;
 use tokio_util::sync::CancellationToken;
 use tokio_util::task::TaskTracker;
@@ -32,7 +31,6 @@ use self::direct::DirectCalls;
 use self::gone::OpenConnections;
 use self::outages::PeerOutages;
 use self::own_address::OwnAddress;
-pub use self::streams::ArrivedStream;
 use crate::calls::{CallError, Request};
 use crate::guest;
 use crate::incoming::IncomingLane;
@@ -81,8 +79,6 @@ pub(crate) struct Shared {
     node: NodeId,
     cluster: ClusterId,
     life: Mutex<Life>,
-    /// Who gets the streams that other nodes open.
-    streams: OnceLock<mpsc::Sender<ArrivedStream>>,
     pub(crate) tls: ArcSwap<TlsConfigs>,
     pub(crate) services: Arc<Services>,
     level: KnownLevel,
@@ -122,7 +118,6 @@ impl Link {
             node: options.node,
             cluster: options.cluster,
             life: Mutex::new(options.life),
-            streams: OnceLock::new(),
             tls: ArcSwap::from_pointee(tls),
             services: Arc::default(),
             relay: Relay::new(options.node, DirectCalls(Weak::clone(shared))),

@@ -12,7 +12,7 @@ use tokio_rustls::rustls::pki_types::{
 use tokio_rustls::rustls::server::{VerifierBuilderError, WebPkiClientVerifier};
 use tokio_rustls::rustls::{self, ClientConfig, RootCertStore, ServerConfig, version};
 
-use crate::key::{ClusterKey, KeyError, named_node, node_name};
+use crate::key::{ClusterKey, KeyError, node_name};
 use crate::keys::ClusterKeys;
 
 /// A node signs a new certificate for itself when the date is so far from that of its last one, in either direction.
@@ -111,12 +111,6 @@ pub(crate) fn guest_config(authority: TrustAnchor<'static>) -> Result<ClientConf
 /// has now fails.
 pub(crate) fn expected_name(node: NodeId) -> Result<ServerName<'static>, InvalidDnsNameError> {
     ServerName::try_from(node_name(node))
-}
-
-/// The node to which the certificates of a caller belong.
-pub(crate) fn certified_node(certificates: Option<&[CertificateDer<'_>]>) -> Option<NodeId> {
-    let certificate = webpki::EndEntityCert::try_from(certificates?.first()?).ok()?;
-    certificate.valid_dns_names().find_map(named_node)
 }
 
 /// Whether the certificates of a caller belong to this node.

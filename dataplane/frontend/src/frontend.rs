@@ -1,6 +1,6 @@
 //! Starting and stopping the front end.
 
-pub(crate) mod served_slots;
+pub(crate) mod drain;
 pub(crate) mod stores;
 
 use std::num::NonZeroU32;
@@ -36,14 +36,13 @@ use crate::metrics::{DropReason, Metrics};
 use crate::outbox::EndReason;
 use crate::outbox::keep_alive::{TICK, Wheel};
 use crate::peers::Request;
-use crate::peers::forward::Forwarder;
 use crate::peers::{CatchUpRounds, Peers};
 use crate::publish::{system_topics, will};
-use crate::state::FrontendState;
 use crate::state::due_purges::DuePurges;
 use crate::state::interruptions::Interruptions;
 use crate::state::stamps::Stamper;
 use crate::state::unheard_events::UnheardEvents;
+use crate::state::{Admission, FrontendState};
 use crate::store_bounds::{RECEIVED_PAYLOAD_BYTES_MAX, STORING_PAYLOAD_BYTES_MAX};
 use crate::stream::DeviceStream;
 use crate::tenant::Tenants;
@@ -104,9 +103,6 @@ impl Frontend {
         let state = Arc::new(assemble(services, environment));
         let listener = Arc::new(ConfigListener(Arc::downgrade(&state)));
         state.config.subscribe(listener);
-        if state.may_have_spread_tenants() {
-            state.inbox.expect_spread_tenants();
-        }
         state.tasks.spawn(resume::run(Arc::clone(&state)));
         state.tasks.spawn(turn_wheel(Arc::clone(&state)));
         state.tasks.spawn(watch_delays(Arc::clone(&state)));
@@ -155,16 +151,20 @@ impl Frontend {
         Request::is_renewal(request)
     }
 
-    /// From now on, connections of tenants that this node does not serve are forwarded. Only the first call counts.
-    pub fn forward_to(&self, forwarder: Arc<dyn Forwarder>) {
-        self.state.forwarder.get_or_init(|| forwarder);
+    /// From now on, a device that has logged in is told to try another node unless `admits` is true. Only the first call counts.
+    pub fn admit_while(&self, admits: impl Fn() -> bool + Send + Sync + 'static) {
+        self.state
+            .admission
+            .get_or_init(|| Admission(Box::new(admits)));
     }
 
-    /// Ends one of `parts` equal parts of a tenant's connections, so that its devices go to other nodes a few at a time.
-    pub fn end_part_of_connections(&self, tenant: TenantId, part: u64, parts: u64) {
-        self.state
-            .connections
-            .end_part(tenant, part, parts, EndReason::ShuttingDown);
+    /// Ends all connections, so that their devices go to other nodes.
+    pub fn end_connections(&self) {
+        for tenant in self.connected_tenants() {
+            self.state
+                .connections
+                .end_part(tenant, 0, 1, EndReason::ShuttingDown);
+        }
     }
 
     /// Ends one of `parts` equal parts of all connections, because this node is overloaded and another one has room for them.
@@ -187,11 +187,6 @@ impl Frontend {
     /// Says how many nodes serve devices. Each may always spend an equal part of a tenant's rates.
     pub fn share_limits(&self, nodes: NonZeroU32) {
         self.state.limits.directory().share(nodes);
-    }
-
-    /// The same for spread tenants.
-    pub(crate) fn share_limits_of_spread(&self, nodes: NonZeroU32) {
-        self.state.limits.directory().share_spread(nodes);
     }
 
     /// The work that no client waits for. Run it beside the front end.
@@ -306,7 +301,7 @@ fn assemble(services: Services, environment: Environment) -> FrontendState {
         storing_payloads: MemoryBudgets::new(STORING_PAYLOAD_BYTES_MAX),
         peers: transport.map(Peers::new),
         catch_up_rounds: CatchUpRounds::default(),
-        forwarder: OnceLock::new(),
+        admission: OnceLock::new(),
         is_quarantined: AtomicBool::new(false),
         session_limits: Arc::new(connection_limits::before_login()),
         decode_limits: DecodeLimits::default(),
@@ -443,9 +438,6 @@ fn set_tenant(
         false => state.interruptions.end(tenant, state.environment.now_ms()),
     }
     state.limits.change(tenant, record);
-    if tenant.is_spread() {
-        state.inbox.expect_spread_tenants();
-    }
     if settings.event_log == EventLog::On {
         state.inbox.event_log().note_due(tenant, 0);
     } else if before.is_some_and(|before| before.event_log == EventLog::On) {

@@ -5,7 +5,7 @@
 //!
 //! Setting up:
 //! - `frontend` opens the [`Stores`], and starts and stops the [`Frontend`]. It applies changes of the configuration, and gives up
-//!   the tenants that have moved to other nodes ([`ServedSlots`]).
+//!   the devices of a node that leaves ([`Drain`]).
 //! - `state` holds what all connections and tasks use. It checks bans, and whether another node has a newer configuration.
 //! - `active_limits` makes the limits of a tenant at its first use.
 //! - `clock` provides time and random numbers, which a simulation replaces ([`Environment`]).
@@ -19,9 +19,8 @@
 //! - `fairness` keeps busy connections and tenants from delaying quiet ones.
 //!
 //! Other nodes:
-//! - `peers` calls the other front ends of a cluster, and forwards connections to them ([`Forwarder`]).
+//! - `peers` calls the other front ends of a cluster.
 //! - `cluster` handles their calls, and renews this node's leases.
-//! - `forwarding` chooses the node for a forwarded connection, and takes those of other nodes ([`ConnectionForwarder`]).
 //!
 //! Operating:
 //! - `connected` finds this node's connections from outside their tasks.
@@ -67,7 +66,6 @@ mod counts;
 mod diagnostics;
 mod event_log;
 mod fairness;
-mod forwarding;
 mod frontend;
 mod management;
 mod metrics;
@@ -84,16 +82,14 @@ pub use background::Background;
 pub use clock::Environment;
 pub use event_log::LogError;
 pub use event_log::render::{LastEnd, LastSeen};
-pub use forwarding::{ConnectionForwarder, ForwardingNetwork};
-pub use frontend::served_slots::ServedSlots;
-pub use frontend::stores::{OpeningStores, Stores, StoresError};
+pub use frontend::drain::Drain;
+pub use frontend::stores::{Stores, StoresError};
 pub use frontend::{Frontend, Services, TenantLive};
 pub use management::error::RequestError;
 pub use management::event_log::{EventPage, EventQuery, LastSeenPage, ReaderStatus};
 pub use metrics::{
     ConnectCounts, Counter, DropReason, Drops, Gauge, LimitCounts, Metrics, ReasonCounts,
 };
-pub use peers::forward::{Duplex, ForwardedConnection, Forwarder};
 pub use stream::DeviceStream;
 pub use stream::http_login::HttpLogin;
 pub use tenant::response_locks::RESPONSE_LOCK_PREFIX;

@@ -50,8 +50,6 @@ impl Gauge {
 pub struct Metrics {
     /// Connections with an accepted CONNECT.
     pub connections: Gauge,
-    /// Connections that this node forwards to another one.
-    pub connections_forwarded: Gauge,
     /// Busy tenants that are throttled, so that quiet ones need not wait.
     pub tenants_throttled: Gauge,
     /// Tenants with limits and counts in memory, after the last round of the [`UsageMeter`](crate::UsageMeter).

@@ -10,10 +10,8 @@
 //! - `parts` splits large payloads and reassembles them.
 //! - `shared_rounds` lets concurrent callers share their requests.
 //! - `nodes` lets the inbox check other nodes' leases, close their connections, and fence sessions that have ended.
-//! - `forward` carries the bytes of a device whose tenant another node serves.
 
 mod backlog;
-pub(crate) mod forward;
 #[cfg(test)]
 mod golden;
 mod held;

@@ -9,6 +9,7 @@ pub(crate) mod sweep;
 pub(crate) mod unheard_events;
 
 use std::collections::BTreeSet;
+use std::fmt;
 use std::future::Future;
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 use std::sync::{Arc, OnceLock};
@@ -40,7 +41,6 @@ use crate::fairness::turns::TurnScheduler;
 use crate::metrics::Metrics;
 use crate::outbox::keep_alive::Wheel;
 use crate::outbox::{ConnectionId, Outbox};
-use crate::peers::forward::Forwarder;
 use crate::peers::{BatchSender, CatchUpRounds, OneWayWindow, PeerStream, Peers};
 use crate::state::unheard_events::UnheardEvents;
 use crate::tenant::publisher_rights::PublisherRights;
@@ -59,8 +59,8 @@ pub(crate) struct FrontendState {
     /// `None`: this node is alone.
     pub(crate) peers: Option<Peers>,
     pub(crate) catch_up_rounds: CatchUpRounds,
-    /// Forwards connections to other nodes. While it is not set, this node serves every tenant itself.
-    pub(crate) forwarder: OnceLock<Arc<dyn Forwarder>>,
+    /// While it is not set, this node admits devices.
+    pub(crate) admission: OnceLock<Admission>,
     pub(crate) login: Arc<Login>,
     pub(crate) publisher_rights: PublisherRights,
     pub(crate) due_purges: due_purges::DuePurges,
@@ -99,7 +99,25 @@ pub(crate) struct FrontendState {
     pub(crate) next_stream: AtomicU64,
 }
 
+/// See [`Frontend::admit_while`](crate::Frontend::admit_while).
+pub(crate) struct Admission(pub(crate) Box<dyn Fn() -> bool + Send + Sync>);
+
+impl fmt::Debug for Admission {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str("Admission")
+    }
+}
+
 impl FrontendState {
+    pub(crate) fn admits_devices(&self) -> bool {
+        self.admission.get().is_none_or(|admission| admission.0())
+    }
+
+    /// Whether this node would take a new connection of a tenant.
+    pub(crate) fn serves(&self, tenant: TenantId) -> bool {
+        self.admits_devices() && self.dist.is_in_contact(tenant)
+    }
+
     /// What this node keeps in memory for a tenant. Creates it for the tenant's first connection.
     pub(crate) async fn tenant(
         &self,
@@ -124,20 +142,9 @@ impl FrontendState {
         }
     }
 
-    /// Whether this node lists all that the tenant has stored: it has its replicas, of the stores that it keeps. An ephemeral node
-    /// keeps none.
+    /// Whether this node lists all that the tenant has stored. Those do that have a replica of its sessions.
     pub(crate) fn lists_stored_data(&self, tenant: TenantId) -> bool {
-        self.peers.is_none()
-            || (self.dist.has(tenant) && !self.inbox.lacks(tenant) && !self.retain.lacks(tenant))
-    }
-
-    /// Whether this node can use all stores for the tenant's connections.
-    pub(crate) fn can_use_stores(&self, tenant: TenantId) -> bool {
-        let (inbox, retain) = (&self.inbox, &self.retain);
-        self.peers.is_none()
-            || ((self.dist.has_no_replicas() || self.dist.has(tenant))
-                && (inbox.is_remote(tenant) || inbox.has(tenant))
-                && (retain.is_remote(tenant) || retain.has(tenant)))
+        self.peers.is_none() || self.inbox.has(tenant)
     }
 
     /// Subscriptions of the tenant for which `dist` has no route, because this node is alone.

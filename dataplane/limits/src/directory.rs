@@ -30,8 +30,6 @@ struct Tenants {
     sweep_at: usize,
     /// How many nodes share the limits; 0 is 1.
     nodes: u32,
-    /// The same for spread tenants.
-    nodes_of_spread: u32,
 }
 
 impl Directory {
@@ -56,7 +54,7 @@ impl Directory {
     /// does what was used of the burst.
     pub fn set(&self, tenant: TenantId, record: &TenantRecord) {
         let mut tenants = self.tenants.write();
-        let nodes = tenants.nodes(tenant.is_spread());
+        let nodes = tenants.nodes();
         let former = match tenants.known.get(&tenant) {
             Some(known) => Some(Arc::clone(known)),
             None => tenants
@@ -101,28 +99,15 @@ impl Directory {
     /// Says how many nodes share the rates of each tenant. Each may always spend an equal part. Only a new number
     /// makes it visit the tenants, so it can be called often.
     pub fn share(&self, nodes: NonZeroU32) {
-        self.share_among(nodes, false);
-    }
-
-    /// The same for spread tenants, which more nodes serve.
-    pub fn share_spread(&self, nodes: NonZeroU32) {
-        self.share_among(nodes, true);
-    }
-
-    fn share_among(&self, nodes: NonZeroU32, is_spread: bool) {
-        if self.tenants.read().nodes(is_spread) == nodes {
+        if self.tenants.read().nodes() == nodes {
             return;
         }
         let mut tenants = self.tenants.write();
-        match is_spread {
-            true => tenants.nodes_of_spread = nodes.get(),
-            false => tenants.nodes = nodes.get(),
-        }
-        let meant = tenants
+        tenants.nodes = nodes.get();
+        tenants
             .known
-            .iter()
-            .filter(|(id, _)| id.is_spread() == is_spread);
-        meant.for_each(|(_, limits)| limits.share(nodes));
+            .values()
+            .for_each(|limits| limits.share(nodes));
     }
 
     /// Every known tenant, in no order: for counters and metrics. Costs a pointer each.
@@ -132,13 +117,8 @@ impl Directory {
 }
 
 impl Tenants {
-    fn nodes(&self, is_spread: bool) -> NonZeroU32 {
-        let nodes = if is_spread {
-            self.nodes_of_spread
-        } else {
-            self.nodes
-        };
-        NonZeroU32::new(nodes).unwrap_or(NonZeroU32::MIN)
+    fn nodes(&self) -> NonZeroU32 {
+        NonZeroU32::new(self.nodes).unwrap_or(NonZeroU32::MIN)
     }
 
     fn sweep(&mut self) {

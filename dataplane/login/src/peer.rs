@@ -3,11 +3,10 @@
 use std::fmt;
 use std::net::SocketAddr;
 
-use serde::{Deserialize, Serialize};
 use tessera_tenancy::TenantId;
 
 /// The other end of a connection.
-#[derive(Debug, Clone, Serialize, Deserialize)]
+#[derive(Debug, Clone)]
 pub struct Peer {
     /// Where the device is. Behind a proxy: what the proxy says.
     pub address: SocketAddr,
@@ -16,7 +15,7 @@ pub struct Peer {
 }
 
 /// What a handshake said before MQTT began.
-#[derive(Debug, Clone, Default, Serialize, Deserialize)]
+#[derive(Debug, Clone, Default)]
 pub struct PeerDetails {
     /// The names under which the device knows the server, in lower case: from TLS (SNI) and from the HTTP header
     /// `Host` of a WebSocket, without the port.
@@ -24,16 +23,12 @@ pub struct PeerDetails {
     /// The device's certificate in DER form, then those that it sent with it. The handshake has shown that the device
     /// has the key of the first one. Nobody has checked who issued it.
     pub certificates: Vec<Vec<u8>>,
-    /// The device is connected to another node of the cluster, which passes its bytes on.
-    pub is_passed_on: bool,
     /// Set for an inner connection: one that a node has opened for HTTP requests.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
     pub http: Option<HttpCaller>,
 }
 
 /// Whose HTTP requests an inner connection carries.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
-#[serde(rename_all = "snake_case")]
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum HttpCaller {
     /// Somebody who logs in as a device does.
     Device,
@@ -42,13 +37,6 @@ pub enum HttpCaller {
 }
 
 impl Peer {
-    /// See [`PeerDetails::is_passed_on`].
-    pub fn is_passed_on(&self) -> bool {
-        self.details
-            .as_ref()
-            .is_some_and(|details| details.is_passed_on)
-    }
-
     /// See [`PeerDetails::http`].
     pub fn http(&self) -> Option<HttpCaller> {
         self.details.as_ref()?.http

@@ -147,7 +147,6 @@ impl Node {
         peer.details = Some(Box::new(PeerDetails {
             server_names: sent.server_name.map(str::to_owned).into_iter().collect(),
             certificates: sent.certificates.clone(),
-            is_passed_on: false,
             http: None,
         }));
         let attempt = Attempt {

@@ -334,8 +334,7 @@ impl Backups {
 
     /// Sessions are most of the data, so a node with their replica does the work.
     fn has(&self, tenant: TenantId) -> bool {
-        let stores = &self.parts.stores;
-        stores.dist.has(tenant) && stores.inbox.has(tenant) && !stores.retain.lacks(tenant)
+        self.parts.stores.inbox.has(tenant)
     }
 
     /// Whether this node has the tenant, and its figures suggest that it is small.

@@ -2,7 +2,7 @@
 //!
 //! - `member_info`: what members tell each other. `layout` computes the layout from it; `view`: what that means here.
 //! - `level` raises the cluster's level. `join_secret`: reads the secret with which this node admits others.
-//! - `serving`: takes and gives up tenants. `forward`: connections of other tenants. `leave`: gives up everything.
+//! - `serving`: tells the others what this node is ready for. `leave`: gives up everything.
 //! - `catch_up`: the node is not ready while its replicas are far behind. `silent` removes ephemeral nodes that have died.
 //! - `locked_out`: ends a node that has missed a replacement of the key. `quorum`: whom ranges without a quorum wait for.
 //! - `threads`: where the link and Raft run. `writes` lets the others notice an older copy of this disk.
@@ -10,7 +10,6 @@
 //!   what operators see.
 
 mod catch_up;
-mod forward;
 #[cfg(test)]
 mod golden;
 mod join_secret;
@@ -46,9 +45,9 @@ use tessera_cluster::{
     Membership, Service, TlsError,
 };
 use tessera_config::Config;
-use tessera_frontend::{Frontend, OpeningStores, Stores, StoresError};
+use tessera_frontend::{Frontend, Stores};
 use tessera_shard::{
-    Engine, IDENTITY_RANDOM_LEN, IdentityError, NodeIdentity, OpenError, Role, Slots, StoreKind,
+    Engine, IDENTITY_RANDOM_LEN, IdentityError, NodeIdentity, OpenError, Role, StoreKind,
 };
 use tessera_tenancy::{ClusterId, NodeId, TenantId};
 use tokio::net::TcpListener;
@@ -89,7 +88,7 @@ pub struct ClusterOptions {
     /// Whether it joins as a new member at each start, keeps no sessions or messages, and leaves when it is stopped. Its only
     /// role must be [`Role::Devices`].
     pub is_ephemeral: bool,
-    /// The only tenant that it has. `None`: it has its share of all others.
+    /// The only tenant that it stores. `None`: it has its share of all others.
     pub dedicated_to: Option<TenantId>,
     /// Which nodes may fail together with this one. `None`: no other.
     pub zone: Option<tessera_tenancy::Zone>,
@@ -383,13 +382,8 @@ impl ClusterMember {
         load: DevicesLoad,
     ) -> (ServingMember, impl Future<Output = ()> + Send + use<>) {
         let (view, info) = (self.view.clone(), self.info.clone());
-        let forwarder = forward::start(
-            view.clone(),
-            gate.clone(),
-            self.link.clone(),
-            &self.membership,
-            frontend.clone(),
-        );
+        let (admitting, admitted_by) = (view.clone(), gate.clone());
+        frontend.admit_while(move || admitted_by.is_open() && admitting.admits_devices());
         let removing =
             silent::remove_silent(view.clone(), stores.dist.clone(), self.membership.clone());
         let raising = level::raise_when_due(self.membership.members(), info.clone());
@@ -438,38 +432,8 @@ impl ClusterMember {
             .serve(Service::Operators, Handle::current(), handler);
         (
             member,
-            futures_util::future::join5(serving.run(), forwarder, removing, shedding, raising)
-                .map(drop),
+            futures_util::future::join4(serving.run(), removing, shedding, raising).map(drop),
         )
-    }
-
-    /// Opens the stores, once the engine [answers other nodes](Self::open).
-    pub(crate) async fn open_stores(&self, engine: &Engine) -> Result<OpeningStores, StoresError> {
-        let mut remote = Vec::new();
-        for kind in self.info.get().remote_stores {
-            // The first node has made the ranges of all stores, whatever its roles are.
-            if !engine.has_ranges(kind)? {
-                remote.push(kind);
-            }
-        }
-        self.info
-            .change(|info| info.remote_stores.clone_from(&remote));
-        let layouts = self.view.layouts.clone();
-        Stores::open_with_remote(engine, &remote, layouts).await
-    }
-
-    /// `None`: the node was told to leave before it had its first replicas.
-    pub(crate) async fn until_first_replicas(
-        &self,
-        engine: &Engine,
-        opening: OpeningStores,
-        leave_notice: Duration,
-    ) -> Result<Option<Stores>, ClusterError> {
-        tokio::select! {
-            stores = opening.until_first_replicas() => Ok(Some(stores)),
-            () = leave::until_left_unstarted(&self.view, engine, leave_notice) => Ok(None),
-            error = until_excluded(&self.link, &self.membership, || true) => Err(error),
-        }
     }
 
     /// Returns when the other members will never talk to this node again.
@@ -510,7 +474,7 @@ impl ServingMember {
         self.requests.serving.until_ready().await;
     }
 
-    /// The first step of a planned stop: the other nodes take over what this one leads, and forward no more devices to it.
+    /// The first step of a planned stop: the other nodes take over what this one leads.
     pub(crate) async fn withdraw(&self) {
         self.requests.serving.withdraw().await;
     }
@@ -583,10 +547,7 @@ fn first_member_info(
     }
     Ok(MemberInfo {
         is_ephemeral: options.is_ephemeral,
-        remote_stores: match options.is_ephemeral {
-            true => StoreKind::ALL.to_vec(),
-            false => member_info::remote_stores(&options.roles, former.as_ref()),
-        },
+        remote_stores: StoreKind::ALL.to_vec(),
         version: options.version.to_owned(),
         level,
         level_max,
@@ -599,13 +560,10 @@ fn first_member_info(
             .filter(|role| options.roles.contains(role))
             .collect(),
         zone: options.zone.clone(),
-        leads_by_layout: true,
         dedicated_to: options.dedicated_to,
         reassignments: former
             .map(|former| former.reassignments)
             .unwrap_or_default(),
-        // It does not know yet which replicas it needs.
-        in_use: Slots::ALL,
         ..MemberInfo::default()
     })
 }

@@ -201,8 +201,8 @@ impl NodeMetrics {
             ),
             (
                 "tessera_mqtt_connections_passed_on",
-                "devices whose bytes this node passes on to another one",
-                self.frontend.connections_forwarded.get(),
+                "always 0, because every node serves every tenant",
+                0,
             ),
         ]
     }

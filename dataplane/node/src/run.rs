@@ -100,7 +100,6 @@ async fn open_and_serve(
         // Nothing is closed properly, as in a crash. A crash loses nothing.
         () = shutdown.as_mut() => return Ok(()),
     };
-    let Some(node) = node else { return Ok(()) };
     let served = node.configure_and_serve(options, on_ready, shutdown).await;
     node.engine.shutdown().await;
     if let Some(member) = &node.member {
@@ -550,7 +549,7 @@ impl Node {
             reporter: reporter.clone(),
         };
         tasks.spawn(eraser.run(tasks.stop.clone()));
-        if !self.stores.dist.has_no_replicas() {
+        if self.copier.is_none() {
             tasks.spawn(unused_data.run(tasks.stop.clone()));
         }
     }

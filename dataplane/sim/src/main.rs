@@ -412,8 +412,8 @@ fn print_service_tally(tally: &ServiceTally, seconds: f64) {
         counts.acknowledged, counts.deliveries, counts.retained_reads
     );
     println!(
-        "connections {}, forwarded {}, takeovers {}, events read from logs {}, splits {}",
-        counts.connections, counts.forwarded, counts.takeovers, counts.logged_events, tally.splits
+        "connections {}, takeovers {}, events read from logs {}, splits {}",
+        counts.connections, counts.takeovers, counts.logged_events, tally.splits
     );
     println!(
         "answers timed {}, the longest took {} % of its bound",

@@ -8,7 +8,6 @@ mod consumers;
 mod costs;
 mod exactly_once;
 mod failover;
-mod forwarding;
 mod full_queues;
 mod full_tenants;
 mod qos2_bursts;

@@ -31,7 +31,6 @@
 //! - `world`, `node`: the nodes; their processes end and start again. `environment`: what they share. `tenants`: their configuration.
 //! - `clock`: the clock of a machine, which may be wrong.
 //! - `network`: how a process calls others, also through a relay.
-//! - `forwarding`: how it forwards connections. `streams`: what carries them between nodes.
 //! - `pipe`: a connection, in bytes. What clients do with it is in [`devices`](crate::devices).
 //! - `presence`: checks the event log, which about half of the runs have. `log_reader`: reads it as a webhook does.
 //! - `counted`: the figures that nodes and clients must agree on.
@@ -41,12 +40,10 @@
 //! - *The rules are the same as for real processes*: they allow only that a QoS 2 message that was sent again comes
 //!   again to sessions that end with their connection, or is retained again.
 //! - *A will may be ten seconds late*, because faults can delay it for that long.
-//! - *The stream of a forwarded connection delivers at once or never.* A delay there is like one in the device's own
-//!   network, and the rules assume that a client gets a packet when it is sent.
 //! - *Most seeds have one or three nodes.* Seven nodes have 24 ranges, whose heartbeats make a seed several times as
 //!   expensive.
 //! - *Connections of clients have no delay.* Disks, messages between nodes and the pauses of clients vary the order of
-//!   events enough. So after a takeover's CONNACK the old connection must receive nothing at all, unless it is forwarded.
+//!   events enough. So after a takeover's CONNACK the old connection must receive nothing at all.
 //! - *A killed process loses disk, network and clients at the same moment.* Its tasks get errors, and end. They are also
 //!   told to end, so that this happens soon.
 
@@ -56,7 +53,6 @@ mod clock;
 mod counted;
 mod environment;
 mod faults;
-mod forwarding;
 mod idle;
 mod log_reader;
 mod members;
@@ -69,7 +65,6 @@ mod placement;
 pub(crate) mod plan;
 mod presence;
 mod run;
-pub(crate) mod streams;
 pub(crate) mod tenants;
 pub(crate) mod topology;
 pub(crate) mod world;

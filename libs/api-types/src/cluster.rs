@@ -61,7 +61,7 @@ pub struct ClusterMember {
     pub disk: String,
     /// Devices that it serves.
     pub connections: u64,
-    /// Devices that are connected to it, and that another node serves.
+    /// Always 0 since 0.6.0, because every node serves every tenant.
     pub connections_passed_on: u64,
     /// Ranges of which it has a replica.
     pub replicas: u64,
@@ -155,7 +155,7 @@ pub struct TenantNode {
     pub zone: Option<String>,
     /// Whether it has answered.
     pub is_reachable: bool,
-    /// Whether it takes new connections of the tenant itself. Other nodes forward them.
+    /// Whether it takes new connections of the tenant.
     pub serves_devices: bool,
     /// The tenant's devices that it serves.
     pub connections: u64,

@@ -13,17 +13,17 @@ use tessera_sdk::types::{MemberState, MemberStatePut};
 use tessera_tenancy::ClusterLevel;
 use tokio::time::sleep;
 
-use super::damage;
 use super::network::{self, Proxies};
 use super::probes::Probes;
+use super::{damage, note};
 use crate::child::Child;
 use crate::contract_rounds::Clients;
 use crate::machines::{Machines, Version, ZONES};
 use crate::target::send_signal;
 
 pub(super) const NODES: usize = 3;
-/// The nodes of a cluster that has grown.
-const NODES_GROWN: usize = 5;
+/// The nodes of a cluster that is upgraded.
+const NODES_UPGRADED: usize = 6;
 /// The nodes of a cluster with three in each zone.
 pub(super) const NODES_MAX: usize = 3 * ZONES;
 /// How long a fault lasts: longer than every lease and time-out of the cluster.
@@ -40,8 +40,8 @@ const SET_ASIDE: &str = "set-aside";
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, clap::ValueEnum)]
 #[serde(rename_all = "kebab-case")]
 pub(super) enum Fault {
-    /// The cluster grows to five nodes, and the control plane is upgraded. Each node is restarted as the new version, as the
-    /// old one, and as the new one again, and must keep its data. Then the level is raised if there is a higher one, and two
+    /// The cluster grows to six nodes, and the control plane is upgraded. Each node is restarted as the new version, as the
+    /// old one, and as the new one again, and must keep its data. Then the level is raised if there is a higher one, and three
     /// nodes leave
     Upgrade,
     /// One node after the other is restarted, as soon as `tessera cluster wait` ends. No publisher may wait more than 3 s
@@ -64,6 +64,8 @@ pub(super) enum Fault {
     Reject,
     /// Everything between nodes takes 50 ms longer in each direction
     Delay,
+    /// The same with 250 ms
+    LongDelay,
     /// 5 % of the packets between nodes are lost
     Loss,
     /// Each sync of a node's disk takes 1.5 s
@@ -84,7 +86,7 @@ pub(super) enum Fault {
     RotateKey,
     /// A node loses its disk, and a new one takes its place
     Replace,
-    /// Two nodes join, get their tenants, and leave again
+    /// Six nodes join, get their share of data and leaders, and leave again. No connection to the others may end
     Grow,
     /// Two ephemeral nodes join. One is stopped, the other is killed, and the cluster removes it by itself
     Ephemeral,
@@ -95,12 +97,9 @@ pub(super) enum Fault {
 }
 
 impl Fault {
-    /// Whether nodes give up tenants, and end their connections.
-    pub(super) const fn moves_tenants(self) -> bool {
-        matches!(
-            self,
-            Self::Upgrade | Self::Grow | Self::Dedicated | Self::Zone
-        )
+    /// Whether the first three nodes run and reach each other all the time, while tenants move.
+    pub(super) const fn only_moves_data(self) -> bool {
+        matches!(self, Self::Grow | Self::Dedicated)
     }
 
     /// How long any publisher may wait. `None`: the wait is only measured.
@@ -147,6 +146,7 @@ impl Round<'_> {
             Fault::ClosedPort => self.disturb(network::close_port(node)).await?,
             Fault::Reject => self.disturb(self.proxies.reject(&isolated)).await?,
             Fault::Delay => self.proxies.delay(Duration::from_millis(50), LASTS).await,
+            Fault::LongDelay => self.delay_long().await,
             Fault::Loss => self.disturb(network::lose(5)).await?,
             Fault::SlowDisk => self.slow_disk([next, last]).await?,
             Fault::FullDisk => self.fill_disk().await?,
@@ -161,8 +161,10 @@ impl Round<'_> {
             }
             Fault::Replace => self.replace().await?,
             Fault::Grow => {
-                self.machines.start_up_to(NODES_GROWN).await?;
-                self.let_leave(NODES..NODES_GROWN).await?;
+                self.machines.start_up_to(NODES_MAX).await?;
+                self.until_leaders_are_even().await?;
+                self.let_leave(NODES..NODES_MAX).await?;
+                self.until_leaders_are_even().await?;
             }
             Fault::Ephemeral => self.add_and_lose_ephemeral().await?,
             Fault::Dedicated => self.move_tenant_there_and_back().await?,
@@ -178,23 +180,23 @@ impl Round<'_> {
 
     async fn upgrade(&mut self) -> anyhow::Result<()> {
         let (old, new) = (self.machines.version.clone(), Version::current()?);
-        self.machines.start_up_to(NODES_GROWN).await?;
+        self.machines.start_up_to(NODES_UPGRADED).await?;
         self.machines.control_plane.restart_as(&new.program).await?;
         for version in [new.clone(), old, new] {
             self.machines.version = version;
-            self.restart_all(NODES_GROWN).await?;
+            self.restart_all(NODES_UPGRADED).await?;
             self.check_all_kept_their_data()?;
         }
         let level = ClusterLevel::LATEST.0.to_string();
         let raise = ["raise-level", level.as_str(), "--yes"];
         self.machines.cluster_command(self.node, &raise).await?;
         self.machines.settled().await?;
-        self.let_leave(NODES..NODES_GROWN).await
+        self.let_leave(NODES..NODES_UPGRADED).await
     }
 
     /// A node that takes the files of another version for damaged repairs itself from its peers, which no client notices.
     fn check_all_kept_their_data(&self) -> anyhow::Result<()> {
-        for node in 0..NODES_GROWN {
+        for node in 0..NODES_UPGRADED {
             ensure!(
                 !self.machines.data_folder(node).join(SET_ASIDE).exists(),
                 "node {node} has set its data aside as {}",
@@ -207,13 +209,47 @@ impl Round<'_> {
     async fn restart_all(&mut self, nodes: usize) -> anyhow::Result<()> {
         for node in (0..nodes).map(|step| (self.node + step) % nodes) {
             if nodes > NODES {
-                // The connections that other nodes forward to it end too.
+                // Nodes of 0.5.0 forward connections to it, which end too.
                 self.clients.cut_off_for(Duration::ZERO);
             }
             self.clients.node_ends(node);
             self.machines.restart(node).await?;
         }
         Ok(())
+    }
+
+    /// The time limit of the round ends the wait.
+    async fn until_leaders_are_even(&mut self) -> anyhow::Result<()> {
+        loop {
+            let cluster = self.machines.settled().await?;
+            let of_sessions = || cluster.ranges.iter().filter(|range| range.store == "inbox");
+            let active = cluster
+                .members
+                .iter()
+                .filter(|member| member.state == MemberState::Active);
+            let led_by = |node: &String| {
+                of_sessions()
+                    .filter(|range| range.leader.as_ref() == Some(node))
+                    .count()
+            };
+            let led = Vec::from_iter(active.map(|member| led_by(&member.node)));
+            if led
+                .iter()
+                .all(|count| *count <= of_sessions().count().div_ceil(led.len()))
+            {
+                note(&format!("the nodes lead {led:?} ranges of sessions"));
+                return Ok(());
+            }
+            sleep(Duration::from_secs(1)).await;
+        }
+    }
+
+    async fn delay_long(&self) {
+        // Only until the nodes have asked for longer leases.
+        self.clients.cut_off_for(Duration::ZERO);
+        self.proxies
+            .delay(Duration::from_millis(250), 2 * LASTS)
+            .await;
     }
 
     async fn cut_pair(&self, one: usize, other: usize) -> anyhow::Result<()> {
@@ -435,8 +471,8 @@ impl Round<'_> {
                 .iter()
                 .flat_map(move |other| [(lost, *other), (*other, lost)])
         };
-        // The devices that other nodes forward to the zone notice its end only later.
-        self.clients.cut_off_for(LASTS);
+        // Its nodes run a moment longer than their links.
+        self.clients.cut_off_for(Duration::ZERO);
         network::cut(&zone.iter().flat_map(both_ways).collect::<Vec<_>>()).await?;
         self.clients.node_ends(self.node);
         for node in zone {

@@ -28,6 +28,8 @@ const HTTP_CLIENTS: usize = 64;
 const WRITE_BYTES: usize = 4_096;
 /// The payload of [`Shape::LargeStoredMessages`].
 const PICTURE_BYTES: usize = 16_000_000;
+/// One of the four retained messages of [`Shape::FirmwareOfManyTenants`].
+const FIRMWARE_PIECE_BYTES: usize = 512 << 10;
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, clap::ValueEnum)]
 #[serde(rename_all = "kebab-case")]
@@ -46,6 +48,8 @@ pub(super) enum Shape {
     LargeStoredMessages,
     Rest,
     HttpPublishes,
+    /// One company has 40 tenants, whose devices fetch 2 MiB of retained firmware again and again.
+    FirmwareOfManyTenants,
 }
 
 /// Running load. It has a thread of its own, so that the quiet tenant's clients do not wait for it in this process.
@@ -63,19 +67,24 @@ enum Act {
     Read,
     /// Subscribes to everything and reads nothing.
     Stall { is_stored: bool },
+    /// Sends these bytes once, and stays.
+    Send(Bytes),
+    /// Starts a persistent session, reads so many bytes of what is retained, and closes the connection.
+    Fetch(u64),
     /// Closes the connection.
     Leave { has_will: bool },
 }
 
 impl Noise {
-    pub(super) fn start(shape: Shape, User { devices, api, http }: &User) -> anyhow::Result<Self> {
-        let acts = shape
-            .acts()?
-            .into_iter()
-            .flat_map(|(count, act)| vec![act; count]);
-        let clients = acts
-            .enumerate()
-            .map(|(at, act)| Ok((act.opening(devices, at)?, act)));
+    /// `users` has one for each of [`Shape::tenants`].
+    pub(super) fn start(shape: Shape, users: &[&User]) -> anyhow::Result<Self> {
+        let User { devices, api, http } = users.first().context("the load has no tenant")?;
+        let acts = shape.acts()?.into_iter();
+        let acts = Vec::from_iter(acts.flat_map(|(count, act)| vec![act; count]));
+        let clients = users.iter().flat_map(|user| {
+            let numbered = acts.iter().enumerate();
+            numbered.map(|(at, act)| Ok((act.opening(&user.devices, at)?, act.clone())))
+        });
         let clients = clients.collect::<anyhow::Result<Vec<_>>>()?;
         let runtime = Builder::new_multi_thread()
             .worker_threads(1)
@@ -122,7 +131,19 @@ impl Noise {
 impl Shape {
     /// Whether any broker can be given this load.
     pub(super) const fn is_mqtt(self) -> bool {
-        !matches!(self, Self::Rest | Self::HttpPublishes)
+        !matches!(
+            self,
+            Self::Rest | Self::HttpPublishes | Self::FirmwareOfManyTenants
+        )
+    }
+
+    /// How many tenants of one organization send this load.
+    pub(super) const fn tenants(self) -> usize {
+        if matches!(self, Self::FirmwareOfManyTenants) {
+            40
+        } else {
+            1
+        }
     }
 
     /// How many clients do what.
@@ -175,6 +196,7 @@ impl Shape {
             }
             Self::Rest => Vec::new(),
             Self::HttpPublishes => vec![(1, Act::Read)],
+            Self::FirmwareOfManyTenants => firmware()?,
         })
     }
 }
@@ -184,7 +206,7 @@ impl Act {
     fn opening(&self, devices: &Target, number: usize) -> anyhow::Result<Bytes> {
         let client = ClientId::try_from(format!("noise-{number}").as_str())?;
         let mut connect = Connect::new(VERSION, Some(client));
-        connect.clean_start = !matches!(self, Self::Stall { is_stored: true });
+        connect.clean_start = !matches!(self, Self::Stall { is_stored: true } | Self::Fetch(_));
         connect.keep_alive_seconds = 0;
         connect.username = devices
             .username
@@ -201,8 +223,10 @@ impl Act {
         let connect = Packet::Connect(Box::new(connect));
         match self {
             Self::Read => encoded(&[connect, subscribe("#", Qos::AtMostOnce)?]),
-            Self::Stall { .. } => encoded(&[connect, subscribe("#", Qos::AtLeastOnce)?]),
-            Self::Repeat(_) | Self::Leave { .. } => encoded(&[connect]),
+            Self::Stall { .. } | Self::Fetch(_) => {
+                encoded(&[connect, subscribe("#", Qos::AtLeastOnce)?])
+            }
+            Self::Repeat(_) | Self::Send(_) | Self::Leave { .. } => encoded(&[connect]),
         }
     }
 
@@ -212,7 +236,13 @@ impl Act {
         writer.write_all(opening).await?;
         let _connack = reader.read_u32().await?;
         rounds.fetch_add(1, Ordering::Relaxed);
+        let bytes_max = if let Self::Fetch(bytes) = self {
+            *bytes
+        } else {
+            u64::MAX
+        };
         let reading = async {
+            let mut reader = reader.take(bytes_max);
             tokio::io::copy(&mut reader, &mut tokio::io::sink())
                 .await
                 .map(drop)
@@ -220,7 +250,8 @@ impl Act {
         match self {
             Self::Leave { .. } => Ok(()),
             Self::Stall { .. } => std::future::pending().await,
-            Self::Read => reading.await,
+            Self::Read | Self::Fetch(_) => reading.await,
+            Self::Send(bytes) => tokio::try_join!(reading, writer.write_all(bytes)).map(drop),
             Self::Repeat(bytes) => {
                 let writing = async {
                     while writer.write_all(bytes).await.is_ok() {
@@ -231,6 +262,25 @@ impl Act {
             }
         }
     }
+}
+
+fn firmware() -> anyhow::Result<Vec<(usize, Act)>> {
+    let pieces = (0..4).map(|at| {
+        let piece = message(
+            &format!("firmware/{at}"),
+            FIRMWARE_PIECE_BYTES,
+            Qos::AtLeastOnce,
+        )?;
+        Ok(publish(Message {
+            retain: true,
+            ..piece
+        }))
+    });
+    let file = encoded(&pieces.collect::<anyhow::Result<Vec<_>>>()?)?;
+    Ok(vec![
+        (4, Act::Fetch(file.len() as u64)),
+        (1, Act::Send(file)),
+    ])
 }
 
 /// Half of the clients send single messages, and the others full batches.

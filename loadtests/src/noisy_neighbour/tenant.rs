@@ -6,7 +6,7 @@ use std::time::Duration;
 use serde::Deserialize;
 use tessera_sdk::rest::{self, RetryPolicy, Wait};
 use tessera_sdk::types::{
-    NewApiKey, NewCredential, NewOverride, OverridesPut, Role, TenantDefinition,
+    NewApiKey, NewCredential, NewOverride, OrganizationCreate, OverridesPut, Role, TenantDefinition,
 };
 use tessera_tenancy::LimitCode;
 
@@ -99,11 +99,36 @@ impl Installation {
     }
 
     pub(crate) async fn create_tenant(&self, name: &str, plan: &str) -> anyhow::Result<Tenant> {
+        self.create_as(name, &TenantDefinition::new(plan)).await
+    }
+
+    /// Creates so many tenants of a new organization.
+    pub(super) async fn create_company(
+        &self,
+        name: &str,
+        plan: &str,
+        tenants: usize,
+    ) -> anyhow::Result<Vec<Tenant>> {
+        let company = OrganizationCreate {
+            slug: format!("{name}-{}", std::process::id()),
+            name: None,
+        };
+        self.platform.api().create_organization(&company).await?;
+        let mut definition = TenantDefinition::new(plan);
+        definition.organization = Some(company.slug);
+        let mut created = Vec::new();
+        for number in 0..tenants {
+            created.push(
+                self.create_as(&format!("{name}-{number}"), &definition)
+                    .await?,
+            );
+        }
+        Ok(created)
+    }
+
+    async fn create_as(&self, name: &str, definition: &TenantDefinition) -> anyhow::Result<Tenant> {
         let slug = format!("{name}-{}", std::process::id());
-        self.platform
-            .api()
-            .ensure_tenant(&slug, &TenantDefinition::new(plan))
-            .await?;
+        self.platform.api().ensure_tenant(&slug, definition).await?;
         let devices = self.devices(&slug).await?;
         let user = User {
             api: Some((self.viewer(&slug).await?, slug.clone())),

@@ -1,7 +1,7 @@
 //! Gives clusters of different sizes the same work, and measures what it costs each node.
 //!
 //! Each tenant has one publisher, which sends QoS 1 messages to one offline session. The publishers are spread over all
-//! nodes, as a load balancer would do it. So most of them are passed on if there are many nodes.
+//! nodes, as a load balancer would do it.
 
 use anyhow::ensure;
 use clap::Args;

@@ -42,7 +42,7 @@ pub(super) struct Held {
 
 #[derive(Debug, Serialize)]
 pub(super) struct PerNode {
-    mean: u64,
+    pub(super) mean: u64,
     pub(super) max: u64,
 }
 

@@ -13,7 +13,7 @@ use tokio::time::timeout;
 use tokio_rustls::TlsAcceptor;
 use tokio_rustls::server::TlsStream;
 
-use super::{Shared, streams};
+use super::Shared;
 use crate::guest::{self, RESPONSE_TIME_MAX, Request, Response};
 use crate::incoming::IncomingLane;
 use crate::join_secret;
@@ -55,7 +55,6 @@ pub(super) async fn accept(shared: Arc<Shared>, listener: TcpListener) {
             let error = match greeted {
                 Err(_elapsed) => ConnectionError::TooSlow(CONNECT_MAX),
                 Ok(Err(error)) => error,
-                Ok(Ok(Greeted::Stream(stream))) => return streams::hand_over(&owner, stream),
                 Ok(Ok(Greeted::Guest(guest))) => {
                     let served = timeout(RESPONSE_TIME_MAX, guest.serve(&owner)).await;
                     served.unwrap_or(ConnectionError::TooSlow(RESPONSE_TIME_MAX))
@@ -74,8 +73,6 @@ pub(super) async fn accept(shared: Arc<Shared>, listener: TcpListener) {
 enum Greeted {
     Node(Caller),
     Guest(Guest),
-    /// It has not shown yet who it is.
-    Stream(TcpStream),
 }
 
 /// A new node or an operator.
@@ -96,16 +93,12 @@ async fn greet(shared: &Shared, stream: TcpStream) -> Result<Greeted, Connection
     stream.set_nodelay(true)?;
     let mut first = [0];
     stream.peek(&mut first).await?;
-    match first {
-        [streams::FIRST_BYTE] => return Ok(Greeted::Stream(stream)),
-        [join_secret::FIRST_BYTE] => {
-            if let Some(secret) = shared.join_secret.load_full() {
-                let tls = shared.tls.load_full();
-                secret.answer_as_member(stream, tls.keys.used()).await?;
-            }
-            return Err(ConnectionError::Guest);
+    if first == [join_secret::FIRST_BYTE] {
+        if let Some(secret) = shared.join_secret.load_full() {
+            let tls = shared.tls.load_full();
+            secret.answer_as_member(stream, tls.keys.used()).await?;
         }
-        _ => {}
+        return Err(ConnectionError::Guest);
     }
     let source = stream.peer_addr()?.ip();
     let acceptor = TlsAcceptor::from(Arc::clone(&shared.tls.load().server));

@@ -18,8 +18,8 @@ use tessera_tenancy::NodeId;
 
 use crate::life::Life;
 
-/// How often a member asks another one. One whose answer takes longer is suspected, and has to object.
-const PROBE_EVERY: Duration = Duration::from_millis(600);
+/// How often a member asks another one.
+const PROBE_EVERY: Duration = Duration::from_millis(500);
 /// How long it waits before it lets others ask the same one.
 const PROBE_ANSWER: Duration = Duration::from_millis(200);
 /// How long a member that answers nobody may object before it counts as down.

@@ -126,7 +126,6 @@ impl FrontendState {
         index: Option<u64>,
     ) -> Result<(), LoadError> {
         match index {
-            _ if self.dist.has_given_up(tenant) => {}
             Some(index) => self.dist.catch_up_to(tenant, index).await?,
             None => self.dist.catch_up(tenant).await.map(drop)?,
         }

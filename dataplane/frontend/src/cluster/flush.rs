@@ -10,7 +10,7 @@ use futures_util::future::join_all;
 use tessera_inbox::Registration;
 use tessera_mqtt::ClientId;
 use tessera_tenancy::TenantId;
-use tokio::time::{Instant, sleep, timeout};
+use tokio::time::{sleep, timeout};
 
 use crate::peers::Publisher;
 use crate::state::FrontendState;
@@ -22,8 +22,6 @@ const ANSWER_WAIT_MAX: Duration = Duration::from_secs(1);
 const RETRY_PAUSE: Duration = Duration::from_millis(100);
 /// How long a flush may go on while the node shuts down.
 const AFTER_SHUTDOWN_MAX: Duration = Duration::from_millis(500);
-/// A replica that is removed sends its commands no more. After this time, its last call has timed out too.
-const STORES_UNUSABLE_MAX: Duration = Duration::from_secs(10);
 
 /// How waiting for a flush has ended.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -44,14 +42,8 @@ impl FrontendState {
         is_owner: impl Fn() -> bool,
     ) -> FlushOutcome {
         let flushing = async {
-            let mut stores_usable_at = Instant::now();
             while is_owner() {
                 if self.try_flush(tenant, client).await {
-                    return FlushOutcome::Flushed;
-                }
-                if self.can_use_stores(tenant.id) {
-                    stores_usable_at = Instant::now();
-                } else if stores_usable_at.elapsed() >= STORES_UNUSABLE_MAX {
                     return FlushOutcome::Flushed;
                 }
                 sleep(RETRY_PAUSE).await;

@@ -1,4 +1,4 @@
-//! Opens this front end's node session in each shard that it has, and renews it with the leader. If a leader has ended
+//! Opens this front end's node session in each shard of dist, and renews it with the leader. If a leader has ended
 //! one, the connections of that shard are closed and a new session is opened (protocols/cluster.md, Node sessions).
 
 use std::collections::BTreeSet;
@@ -87,7 +87,7 @@ fn end_cut_off(state: &FrontendState) {
     }
 }
 
-/// Keeps the routes of a node without a replica current, until shutdown.
+/// Keeps the routes in use current, until shutdown.
 async fn keep_routes_current(state: Arc<FrontendState>) {
     let keeping = state.dist.keep_routes_current();
     state.shutdown.run_until_cancelled(keeping).await;

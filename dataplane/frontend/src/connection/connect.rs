@@ -4,7 +4,6 @@
 
 mod admit;
 mod attach;
-mod forward;
 mod inherit;
 mod login;
 mod open;
@@ -19,7 +18,6 @@ use futures_util::FutureExt as _;
 use tessera_login::{Peer, REFUSAL_STEP};
 use tessera_mqtt::{Packet, ReasonCode};
 use tessera_session::{ConnectRequest, Event};
-use tessera_tenancy::TenantId;
 use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _, Interest};
 use tokio::time::{Instant, timeout};
 use tracing::field::Empty;
@@ -40,14 +38,6 @@ pub(super) struct Connecting {
     peer: Peer,
 }
 
-/// What becomes of a CONNECT that is not refused.
-#[derive(Debug)]
-enum Outcome {
-    Accepted(Box<Session>),
-    /// Another node serves this tenant.
-    Elsewhere(TenantId),
-}
-
 impl Connecting {
     pub(super) fn new(
         state: Arc<FrontendState>,
@@ -58,24 +48,19 @@ impl Connecting {
         Self { state, link, peer }
     }
 
-    /// Returns the connection with its session. `None`: it has ended without one, or another node has served it to its end.
+    /// Returns the connection with its session. `None`: it has ended without one.
     pub(super) async fn run(mut self: Box<Self>) -> Option<Serving> {
-        let mut received = Vec::new();
-        let end = match self.connect(&mut received).await {
-            Ok(Outcome::Accepted(session)) => {
-                return Some(Serving::new(self.state, self.link, session));
+        match self.connect().await {
+            Ok(session) => Some(Serving::new(self.state, self.link, session)),
+            Err(end) => {
+                self.refuse(end).await;
+                None
             }
-            Ok(Outcome::Elsewhere(tenant)) => {
-                Box::pin(self.forward(tenant, received)).await.err()?
-            }
-            Err(end) => end,
-        };
-        self.refuse(end).await;
-        None
+        }
     }
 
     /// Waits for CONNECT and decides it, within the connect timeout.
-    async fn connect(&mut self, received: &mut Vec<u8>) -> Result<Outcome, End> {
+    async fn connect(&mut self) -> Result<Box<Session>, End> {
         let time = self.state.session_limits.connect_timeout;
         let state = Arc::clone(&self.state);
         if state.shutdown.is_cancelled() {
@@ -92,25 +77,16 @@ impl Connecting {
         tokio::select! {
             biased;
             // First, because most are accepted without a wait, and so need no timer.
-            outcome = self.read_connect(received, &is_attached) => outcome,
+            outcome = self.read_connect(&is_attached) => outcome,
             () = too_late => Err(End::Lost),
         }
     }
 
-    /// `received` gets the bytes of CONNECT, if another node may need them. `is_attached` is set when the connection owns
-    /// its session. From then on the future must not be dropped.
-    async fn read_connect(
-        &mut self,
-        received: &mut Vec<u8>,
-        is_attached: &AtomicBool,
-    ) -> Result<Outcome, End> {
+    /// `is_attached` is set when the connection owns its session. From then on the future must not be dropped.
+    async fn read_connect(&mut self, is_attached: &AtomicBool) -> Result<Box<Session>, End> {
         let (mut scram, began_ms) = (None, self.state.environment.now_ms());
         loop {
             if let Some(packet) = self.link.decode()? {
-                let is_first = scram.is_none();
-                if is_first {
-                    received.truncate(received.len().saturating_sub(self.link.unread.len()));
-                }
                 let names = SentNames::of(&packet);
                 if let Packet::Connect(connect) = &packet
                     && connect.authentication_method.is_some()
@@ -140,24 +116,12 @@ impl Connecting {
                 if let Event::Connect(request) = event? {
                     return self.handle_connect(*request, scram, is_attached).await;
                 }
-                // An exchange cannot be repeated, so it must begin on the node that has the tenant.
-                let named = scram
-                    .as_deref()
-                    .filter(|_| is_first)
-                    .and_then(Scram::named_tenant);
-                if let Some(tenant) = named.filter(|tenant| self.is_served_elsewhere(*tenant)) {
-                    return Ok(Outcome::Elsewhere(tenant));
-                }
                 continue;
             }
             self.link.release_unread();
             self.write_all().await?;
             self.link.stream.ready(Interest::READABLE).await?;
-            let known = self.link.unread.len();
             self.read_more().await?;
-            if scram.is_none() && self.forwarder().is_some() {
-                received.extend_from_slice(&self.link.unread[known..]);
-            }
         }
     }
 
@@ -166,7 +130,7 @@ impl Connecting {
         request: ConnectRequest,
         scram: Option<Arc<Scram>>,
         is_attached: &AtomicBool,
-    ) -> Result<Outcome, End> {
+    ) -> Result<Box<Session>, End> {
         let span = tracing::debug_span!(
             "connect",
             otel.kind = "server",
@@ -178,8 +142,7 @@ impl Connecting {
         let outcome = self.open_session(request, scram, &span, is_attached).await;
         let metrics = &self.state.metrics;
         let answer = match &outcome {
-            Ok(Outcome::Elsewhere(_)) => return Ok(outcome?),
-            Ok(Outcome::Accepted(_)) => {
+            Ok(_) => {
                 metrics.connects_accepted.add(1);
                 metrics.connections.add(1);
                 ReasonCode::Success

@@ -71,7 +71,7 @@ impl Frontend {
         topic: &TopicName,
         only: Option<&ClientId>,
     ) -> Result<NodeReceivers, RequestError> {
-        if self.state.dist.has_no_replicas() && !self.state.tenants.has(tenant) {
+        if !self.state.lists_stored_data(tenant) && !self.state.tenants.has(tenant) {
             // It could name no client, and would load all routes of the tenant to find that out.
             return Ok(NodeReceivers {
                 is_complete: true,
@@ -98,7 +98,7 @@ impl Frontend {
         let mut count = walks.run(tenant, search).await.ok_or(ReadError::Closed)?;
         if !self.state.lists_stored_data(tenant) {
             count.keep_own_transient().await?;
-        } else if self.state.inbox.is_remote(tenant) {
+        } else if self.state.inbox.is_remote() {
             count.query_sessions().await?;
         }
         let counted = walks.run(tenant, move |budget: &mut StepBudget| count.step(budget));

@@ -51,7 +51,7 @@ impl Frontend {
                 let credentials = self.connected_credentials(tenant, credentials);
                 Ok(NodeResponse::ConnectedCredentials { credentials })
             }
-            NodeRequestKind::Serves if self.serves(tenant) => Ok(NodeResponse::Done),
+            NodeRequestKind::Serves if self.state.serves(tenant) => Ok(NodeResponse::Done),
             NodeRequestKind::KeepsSessions if self.keeps_sessions(tenant) => Ok(NodeResponse::Done),
             NodeRequestKind::Serves | NodeRequestKind::KeepsSessions => Ok(NodeResponse::Absent),
             NodeRequestKind::TryLogin { username, password } => {
@@ -101,7 +101,7 @@ impl Frontend {
             kind,
             NodeRequestKind::Diagnosis { .. } | NodeRequestKind::TryLogin { .. }
         ) || self.state.lists_stored_data(tenant)
-            || (is_about_connections && self.state.can_use_stores(tenant))
+            || is_about_connections
     }
 
     async fn try_login(&self, username: &str, password: &str) -> NodeResponse {
@@ -122,13 +122,6 @@ impl Frontend {
                 reason: refused.cause.to_string(),
             },
         }
-    }
-
-    /// Whether this node would take a new connection of a tenant.
-    fn serves(&self, tenant: TenantId) -> bool {
-        let forwarder = self.state.forwarder.get();
-        forwarder.is_none_or(|forwarder| forwarder.is_served_here(tenant))
-            && self.state.dist.is_in_contact(tenant)
     }
 
     /// Whether this node has a complete replica of the tenant's sessions, and reaches the others.

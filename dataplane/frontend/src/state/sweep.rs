@@ -63,16 +63,6 @@ impl Sweep {
     }
 }
 
-impl FrontendState {
-    /// `false`: the configuration surely has no spread tenant.
-    pub(crate) fn may_have_spread_tenants(&self) -> bool {
-        match self.config.tenant_ids(Some(before_spread_ids()), 1) {
-            Ok(first) => first.into_iter().any(TenantId::is_spread),
-            Err(_unreadable) => true,
-        }
-    }
-}
-
 fn before_spread_ids() -> TenantId {
     let mut first = [0; 16];
     first[..SPREAD_IDS_START.len()].copy_from_slice(&SPREAD_IDS_START);

@@ -84,7 +84,7 @@ impl Eviction {
         let free = evicts_above(limits).map_or(Some(u64::MAX), |max| {
             let tenant = limits.tenant();
             // A copy of the figures is trusted only while it is far from the limit.
-            let is_copy = tenant.is_spread() || inbox.is_remote(tenant);
+            let is_copy = inbox.has_copied_figures(tenant);
             let safe = if is_copy { max / 2 } else { max };
             safe.checked_sub(inbox.figures(tenant).ok()?.queue_bytes)
         });

@@ -89,10 +89,7 @@ impl MeterReader {
         tenant: TenantId,
         usage: &mut Vec<MeteredTenant>,
     ) -> Result<(), ReadError> {
-        if self.reported.contains(&tenant)
-            || !self.state.inbox.leads_tenant(tenant)
-            || !self.state.can_use_stores(tenant)
-        {
+        if self.reported.contains(&tenant) || !self.state.inbox.leads_tenant(tenant) {
             return Ok(());
         }
         let meters = Meters {
@@ -109,8 +106,7 @@ impl MeterReader {
 
     /// What the tenant has now on all nodes. Only its own connections if this node cannot read its stores.
     fn peaks(&mut self, limits: &TenantLimits) -> Meters {
-        let totals = self.state.can_use_stores(limits.tenant());
-        let totals = totals.then(|| self.totals(limits.tenant()).ok()).flatten();
+        let totals = self.totals(limits.tenant()).ok();
         let totals = totals.as_ref().map_or(&[][..], |totals| totals);
         Meters {
             // A node without replicas has no totals at its first reading.
@@ -124,7 +120,7 @@ impl MeterReader {
     /// background. So it counts only if the reading before has read it too.
     fn totals(&mut self, tenant: TenantId) -> Result<[(LimitCode, u64); 6], ReadError> {
         let (inbox, retain) = (&self.state.inbox, &self.state.retain);
-        if tenant.is_spread() || inbox.is_remote(tenant) || retain.is_remote(tenant) {
+        if inbox.has_copied_figures(tenant) || retain.has_copied_figures(tenant) {
             self.requested.insert(tenant);
             if !self.requested_before.contains(&tenant) {
                 drop((inbox.figures(tenant), retain.figures(tenant)));

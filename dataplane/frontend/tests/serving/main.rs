@@ -36,7 +36,6 @@ mod durable;
 mod events;
 mod fenced;
 mod findings;
-mod forwarding;
 mod integrations;
 mod isolation;
 mod large_messages;

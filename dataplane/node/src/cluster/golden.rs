@@ -21,7 +21,7 @@ fn member_info_keeps_the_released_form() {
     for disk in ["ok", "nearly_full", "full", "slow", "damaged"] {
         assert_kept::<MemberInfo>(&json!({
             "version": "0.5.0 (d90abe7f)", "level": 5, "level_max": 6, "roles": ["devices", "dist", "inbox", "retain"],
-            "disk": disk, "ready": [u64::MAX, 0, 1, 2], "in_use": [3, 4, 5, 6],
+            "disk": disk, "ready": [u64::MAX, 0, 1, 2],
         }));
     }
 }

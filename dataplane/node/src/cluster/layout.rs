@@ -5,7 +5,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use tessera_cluster::{MemberStatus, Membership, Standing};
-use tessera_shard::{KnownLevel, Layout, NodePlacement, PlacementGroups, PlacementState};
+use tessera_shard::{KnownLevel, Layout, NodePlacement, PlacementState};
 use tessera_tenancy::NodeId;
 use tokio::sync::watch;
 use tokio::time::{Instant, interval};
@@ -62,25 +62,19 @@ impl DownTimes {
             let is_gone = state == PlacementState::Removed
                 || (is_down_for_long && are_replaced)
                 || (down.is_some() && replaced.contains(&member.node));
-            let [ready, in_use] = info.groups();
+            let (ready, is_of_last_release) = (info.ready_groups(), info.is_of_last_release());
             NodePlacement {
                 node: member.node,
                 dedicated_to: info.dedicated_to,
                 zone: info.zone,
                 is_ephemeral: info.is_ephemeral,
-                remote_stores: info.remote_stores,
                 reassignments: info.reassignments,
                 state,
                 is_reachable: member.is_reachable,
                 roles: if is_gone { Vec::new() } else { info.roles },
                 may_lead: matches!(info.disk, Disk::Ok | Disk::NearlyFull) && !info.is_slow,
-                leads_by_layout: info.leads_by_layout,
+                is_of_last_release,
                 ready,
-                in_use: if is_gone {
-                    PlacementGroups::NONE
-                } else {
-                    in_use
-                },
             }
         });
         placements.collect()

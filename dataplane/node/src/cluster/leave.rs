@@ -3,7 +3,6 @@
 use std::time::Duration;
 
 use tessera_cluster::{MemberChange, Membership};
-use tessera_shard::Engine;
 use tokio::time::sleep;
 use tokio_util::sync::CancellationToken;
 use tracing::info;
@@ -37,15 +36,6 @@ pub(super) async fn until_left(
     info!("this node has handed over everything");
 }
 
-/// The same for a node that still waits for its first replicas. It has no devices, but may vote in another store.
-pub(super) async fn until_left_unstarted(view: &ClusterView, engine: &Engine, notice: Duration) {
-    until_notice_is_over(view, notice).await;
-    while !view.is_leaving() || !engine.voting_shards().is_empty() {
-        sleep(LOOK_EVERY).await;
-    }
-    info!("this node leaves the cluster before it has served");
-}
-
 async fn until_notice_is_over(view: &ClusterView, notice: Duration) {
     let mut leaving_for = Duration::ZERO;
     while leaving_for <= notice {
@@ -60,7 +50,5 @@ async fn until_notice_is_over(view: &ClusterView, notice: Duration) {
 }
 
 pub(super) fn has_work(serving: &Serving) -> bool {
-    let metrics = serving.frontend.metrics();
-    let connections = metrics.connections.get() + metrics.connections_forwarded.get();
-    connections > 0 || !serving.engine.voting_shards().is_empty()
+    serving.frontend.metrics().connections.get() > 0 || !serving.engine.voting_shards().is_empty()
 }

@@ -17,16 +17,6 @@ pub(super) fn highest_level<'m>(members: impl Iterator<Item = &'m Member>) -> Op
     members.map(|member| MemberInfo::of(member).level).max()
 }
 
-/// The stores that a starting permanent member uses without a replica: those whose roles it has lacked ever since it joined. `former` is
-/// its info from its last start.
-pub(super) fn remote_stores(roles: &[Role], former: Option<&MemberInfo>) -> Vec<StoreKind> {
-    let was_remote = |kind: &StoreKind| former.is_none_or(|one| one.remote_stores.contains(kind));
-    let lacking = StoreKind::OPTIONAL
-        .into_iter()
-        .filter(|kind| !roles.contains(&Role::from(*kind)));
-    lacking.filter(was_remote).collect()
-}
-
 /// The state of a member's disk.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
@@ -59,7 +49,7 @@ pub(super) struct MemberInfo {
     /// See [`Member::is_ephemeral`].
     #[serde(rename = "ephemeral", skip_serializing_if = "std::ops::Not::not")]
     pub(super) is_ephemeral: bool,
-    /// See [`NodePlacement::remote_stores`](tessera_shard::NodePlacement::remote_stores).
+    /// Always all stores. A replica of 0.5.0 keeps notices only for the nodes that name its store.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub(super) remote_stores: Vec<StoreKind>,
     /// See [`NodePlacement::dedicated_to`](tessera_shard::NodePlacement::dedicated_to). It never changes.
@@ -69,14 +59,9 @@ pub(super) struct MemberInfo {
     /// See [`Engine::is_slow`](tessera_shard::Engine::is_slow).
     #[serde(rename = "slow", skip_serializing_if = "std::ops::Not::not")]
     pub(super) is_slow: bool,
-    /// See [`NodePlacement::leads_by_layout`](tessera_shard::NodePlacement::leads_by_layout).
-    #[serde(skip_serializing_if = "std::ops::Not::not")]
-    pub(super) leads_by_layout: bool,
     /// See [`NodePlacement::ready`](tessera_shard::NodePlacement::ready).
     pub(super) ready: Slots,
-    /// See [`NodePlacement::in_use`](tessera_shard::NodePlacement::in_use).
-    pub(super) in_use: Slots,
-    /// The same two for separated tenants, if they differ.
+    /// The same for separated tenants, if it differs. Only 0.5.0 reads the second value.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub(super) separated: Option<[Slots; 2]>,
     /// See [`NodePlacement::reassignments`](tessera_shard::NodePlacement::reassignments).
@@ -93,17 +78,20 @@ impl MemberInfo {
         serde_json::from_slice(&member.record.info).unwrap_or_default()
     }
 
-    /// The groups that it is ready for, and those that it uses.
-    pub(super) fn groups(&self) -> [PlacementGroups; 2] {
-        let [ready, in_use] = self.separated.unwrap_or([self.ready, self.in_use]);
-        [(self.ready, ready), (self.in_use, in_use)]
-            .map(|(slots, separated)| PlacementGroups { slots, separated })
+    pub(super) fn is_of_last_release(&self) -> bool {
+        !self.remote_stores.contains(&StoreKind::Dist)
     }
 
-    pub(super) fn set_groups(&mut self, ready: PlacementGroups, in_use: PlacementGroups) {
-        (self.ready, self.in_use) = (ready.slots, in_use.slots);
-        let separated = [ready.separated, in_use.separated];
-        self.separated = (separated != [self.ready, self.in_use]).then_some(separated);
+    pub(super) fn ready_groups(&self) -> PlacementGroups {
+        PlacementGroups {
+            slots: self.ready,
+            separated: self.separated.map_or(self.ready, |[ready, _]| ready),
+        }
+    }
+
+    pub(super) fn set_ready(&mut self, ready: PlacementGroups) {
+        self.ready = ready.slots;
+        self.separated = (ready.separated != ready.slots).then_some([ready.separated, Slots::NONE]);
     }
 
     pub(super) fn encode(&self) -> Vec<u8> {
@@ -177,19 +165,6 @@ pub(super) mod tests {
     }
 
     #[test]
-    fn a_store_is_remote_only_if_the_member_has_never_needed_its_replicas() {
-        let both = StoreKind::OPTIONAL.to_vec();
-        assert_eq!(remote_stores(&[Role::Inbox], None), [StoreKind::Retain]);
-        let mut former = MemberInfo::default();
-        assert_eq!(remote_stores(&[Role::Dist], Some(&former)), []);
-        former.remote_stores = both;
-        assert_eq!(
-            remote_stores(&[Role::Retain], Some(&former)),
-            [StoreKind::Inbox]
-        );
-    }
-
-    #[test]
     fn the_longest_info_is_one_that_the_last_release_accepts() {
         let info = MemberInfo {
             version: "v".repeat(100),
@@ -202,9 +177,7 @@ pub(super) mod tests {
             remote_stores: StoreKind::ALL.to_vec(),
             disk: Disk::NearlyFull,
             is_slow: true,
-            leads_by_layout: true,
             ready: Slots::ALL,
-            in_use: Slots::ALL,
             separated: Some([Slots::ALL; 2]),
             dedicated_to: Some(TenantId::from_bytes([7; 16])),
             reassignments: Reassignments::default(),

@@ -106,7 +106,7 @@ fn problem<'a>(
 fn unserved(layout: &Layout) -> Option<String> {
     let down = layout.permanent_members().filter(|one| !one.is_reachable);
     let down = Vec::from_iter(down.map(|one| one.node.to_string())).join(", ");
-    let has_no_server = |group| layout.servers(group).is_empty();
+    let has_no_server = |group| layout.is_out_of_reach(group);
     (!down.is_empty() && layout.groups().any(has_no_server))
         .then(|| format!("no node serves some tenants, while the members {down} do not answer"))
 }

@@ -72,7 +72,8 @@ pub(crate) struct OperatorRequests {
 impl OperatorRequests {
     /// See [`Layout::is_out_of_reach`](tessera_shard::Layout::is_out_of_reach).
     pub(crate) fn is_out_of_reach(&self, tenant: TenantId) -> bool {
-        self.serving.view.layout().is_out_of_reach(tenant)
+        let layout = self.serving.view.layout();
+        layout.is_out_of_reach(layout.group_of(tenant))
     }
 
     /// Returns what was asked for. An order returns null.
@@ -199,7 +200,7 @@ impl OperatorRequests {
                 .then(|| self.serving.load.get()),
             relayed: relayed.map(RelayedMember::new).collect(),
             connections: metrics.connections.get().unsigned_abs(),
-            connections_passed_on: metrics.connections_forwarded.get().unsigned_abs(),
+            connections_passed_on: 0,
             replicas: shards
                 .iter()
                 .map(|shard| ReplicaReport::new(shard, &layout))

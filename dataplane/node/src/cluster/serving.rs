@@ -1,11 +1,10 @@
-//! Tells the other members which tenants this node can serve, and gives up those that have moved.
-//! [`ServedSlots`] explains how a slot moves.
+//! Tells the other members which tenants this node is ready for, and whether it is fit to lead.
 
 use std::sync::atomic::Ordering;
 use std::time::Duration;
 
 use tessera_config::Config;
-use tessera_frontend::{Frontend, ServedSlots, Stores};
+use tessera_frontend::{Drain, Frontend, Stores};
 use tessera_shard::{DiskState, Engine, PlacementGroups};
 use tessera_tenancy::NodeId;
 use tokio::time::{sleep, timeout};
@@ -20,11 +19,11 @@ use crate::config_gate::ConfigGate;
 use crate::load::DevicesLoad;
 
 /// Pause between two rounds.
-const ROUND_PAUSE: Duration = ServedSlots::ROUND_PAUSE;
+const ROUND_PAUSE: Duration = Drain::ROUND_PAUSE;
 /// How long a node that has a part of its data waits for the rest before it opens its ports.
 const SETTLE_MAX: Duration = Duration::from_secs(10);
 
-/// Keeps the tenants that this node serves in step with the layout, and tells the other members which they are.
+/// What this node can serve, and how it tells the other members.
 #[derive(Debug, Clone)]
 pub(super) struct Serving {
     pub(super) view: ClusterView,
@@ -52,11 +51,12 @@ impl Serving {
     }
 
     async fn follow_layout(&self) {
-        let mut served = ServedSlots::new(self.engine.clone(), self.frontend.clone());
+        let mut drain = Drain::new(self.frontend.clone());
         let (mut detector, mut speed) = (SlowDiskDetector::default(), DiskSpeed::Normal);
         loop {
             let layout = self.view.layout();
-            let in_use = served.follow(&layout, self.view.draining.is_cancelled());
+            drain.run_round();
+            self.frontend.share_limits(layout.count_device_nodes());
             let latency = self.probe.latency().max(self.engine.disk_wait());
             let former = std::mem::replace(&mut speed, detector.note(latency));
             if former == DiskSpeed::Normal && speed != former {
@@ -66,7 +66,7 @@ impl Serving {
             self.set_quarantined(
                 speed == DiskSpeed::TooSlowToServe && is_dispensable(self.view.node, &layout),
             );
-            self.tell_others(in_use, speed != DiskSpeed::Normal);
+            self.tell_others(speed != DiskSpeed::Normal);
             sleep(ROUND_PAUSE).await;
         }
     }
@@ -95,7 +95,7 @@ impl Serving {
                 sleep(ROUND_PAUSE / 4).await;
             }
         };
-        // After that, it forwards what it cannot serve yet.
+        // After that, it serves what it can.
         timeout(SETTLE_MAX, settled).await.unwrap_or_default();
         // It may have got further replicas meanwhile.
         self.until_caught_up().await;
@@ -114,23 +114,19 @@ impl Serving {
     /// Tells the others that this node is ready for no tenant, and hands over what it leads.
     pub(super) async fn withdraw(&self) {
         self.withdrawn.cancel();
-        self.info.change(|info| {
-            let [_, in_use] = info.groups();
-            info.set_groups(PlacementGroups::NONE, in_use);
-        });
+        self.info
+            .change(|info| info.set_ready(PlacementGroups::NONE));
         self.engine.hand_over().await;
     }
 
-    /// Whether this node has all replicas and votes that it should have, and knows a server for every tenant.
+    /// Whether this node has all replicas and votes that it should have, and can serve every tenant.
     fn is_settled(&self) -> bool {
         let layout = self.view.layout();
         let Some(own) = layout.placement(self.view.node) else {
             return false;
         };
         layout.is_ready(own)
-            && layout
-                .groups()
-                .all(|group| !layout.servers(group).is_empty())
+            && layout.groups().all(|group| own.ready.contains(group))
             && self
                 .engine
                 .shards()
@@ -146,7 +142,7 @@ impl Serving {
     fn may_serve(&self) -> bool {
         // Without a configuration it would refuse every device, and drop every will.
         let is_configured = self.config.position().0.is_some();
-        // Other nodes must forward no device to a node that does not belong.
+        // A node that does not belong must not lead.
         let belongs = self.acceptance.verdict().opens_ports();
         !self.withdrawn.is_cancelled() && is_configured && belongs
     }
@@ -163,7 +159,7 @@ impl Serving {
         }
     }
 
-    fn tell_others(&self, in_use: PlacementGroups, has_slow_disk: bool) {
+    fn tell_others(&self, has_slow_disk: bool) {
         let ready = self.ready_groups();
         let is_damaged = self.engine.damage().found().is_some();
         let disk = match *self.engine.disk_state().borrow() {
@@ -182,7 +178,7 @@ impl Serving {
             (true, true) | (false, false) => {}
         }
         self.info.change(|info| {
-            info.set_groups(ready, in_use);
+            info.set_ready(ready);
             (info.disk, info.is_slow, info.replaced) = (disk, is_slow, replaced);
         });
     }

@@ -13,14 +13,14 @@ use std::sync::Arc;
 use std::time::{Duration, Instant};
 
 use parking_lot::Mutex;
-use tessera_frontend::ServedSlots;
+use tessera_frontend::Drain;
 use tessera_shard::{Layout, Role};
 use tessera_tenancy::NodeId;
 
 const PROBE_FILE: &str = "disk-probe";
 const PROBE_PAUSE: Duration = Duration::from_secs(1);
 const SLOW_SYNC: Duration = Duration::from_millis(250);
-const ROUNDS_PER_SECOND: u128 = 1_000 / ServedSlots::ROUND_PAUSE.as_millis();
+const ROUNDS_PER_SECOND: u128 = 1_000 / Drain::ROUND_PAUSE.as_millis();
 const SLOW_AFTER: u128 = ROUNDS_PER_SECOND;
 const QUARANTINE_AFTER: u128 = 2 * ROUNDS_PER_SECOND;
 const LEASES_LOST_AFTER: u128 = 5 * ROUNDS_PER_SECOND;
@@ -138,7 +138,11 @@ pub(super) fn is_dispensable(node: NodeId, layout: &Layout) -> bool {
         let others = layout.placements().iter().filter(|one| one.node != node);
         let mut healthy =
             others.filter(|one| one.is_reachable && one.may_lead && one.ready.contains(group));
-        healthy.clone().filter(|one| !one.is_ephemeral).count() >= 2
+        healthy
+            .clone()
+            .filter(|one| layout.should_have(one, group))
+            .count()
+            >= 2
             && healthy.any(|one| one.is_ephemeral || one.roles.contains(&Role::Devices))
     })
 }

@@ -4,7 +4,7 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 
 use tessera_cluster::{FrameCounter, Relay};
-use tessera_shard::{Layout, NodePlacement, PlacementGroups, PlacementState};
+use tessera_shard::{Layout, NodePlacement, PlacementGroups, PlacementState, Role};
 use tessera_tenancy::{NodeId, TenantId};
 use tokio::sync::watch;
 use tokio_util::sync::CancellationToken;
@@ -46,13 +46,17 @@ impl ClusterView {
         self.own_placement_is(|own| own.state == PlacementState::Leaving)
     }
 
-    /// Whether this node takes new connections of a tenant.
+    /// Whether this node takes new connections, as far as the cluster is concerned.
+    pub(super) fn admits_devices(&self) -> bool {
+        !self.draining.is_cancelled() && !self.is_quarantined.load(Ordering::Relaxed)
+    }
+
+    /// Whether a device of the tenant could connect to this node now.
     pub(super) fn serves(&self, tenant: TenantId) -> bool {
-        let layout = self.layout();
-        let serves_as_spread = tenant.is_spread() && layout.serves_spread_tenants(self.node);
-        !self.draining.is_cancelled()
-            && !self.is_quarantined.load(Ordering::Relaxed)
-            && (serves_as_spread || layout.serves(self.node, layout.group_of(tenant)))
+        let group = self.layout().group_of(tenant);
+        let is_open =
+            |own: &NodePlacement| own.roles.contains(&Role::Devices) && own.ready.contains(group);
+        self.admits_devices() && self.own_placement_is(is_open)
     }
 
     fn own_placement_is(&self, is: impl FnOnce(&NodePlacement) -> bool) -> bool {

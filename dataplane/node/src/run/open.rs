@@ -34,11 +34,10 @@ pub(super) struct Node {
 }
 
 impl Node {
-    /// `None`: the node has left its cluster before it could serve.
     pub(super) async fn open(
         options: &NodeOptions,
         damage: &DamageMonitor,
-    ) -> Result<Option<Self>, NodeError> {
+    ) -> Result<Self, NodeError> {
         let shards = shards_folder(&options.data_dir);
         // Frees some room: on a full disk the identity could not be written.
         release_reserve(&shards).map_err(not_opened)?;
@@ -58,16 +57,11 @@ impl Node {
         let stores = if let Some(member) = &member {
             let opening = async {
                 member.open(&engine, options.initial_ranges).await?;
-                let stores = member.open_stores(&engine).await.map_err(not_opened)?;
-                let notice = options.delays.leave_notice;
-                Ok::<_, NodeError>(member.until_first_replicas(&engine, stores, notice).await?)
+                Stores::open(&engine, options.initial_ranges)
+                    .await
+                    .map_err(not_opened)
             };
-            let Some(stores) = member.threads.host(opening).await? else {
-                engine.shutdown().await;
-                member.leave().await;
-                return Ok(None);
-            };
-            stores
+            member.threads.host(opening).await?
         } else {
             Stores::open(&engine, options.initial_ranges)
                 .await
@@ -90,7 +84,7 @@ impl Node {
                     member.view.clone(),
                 )
             });
-        Ok(Some(Self {
+        Ok(Self {
             identity,
             engine,
             config,
@@ -100,7 +94,7 @@ impl Node {
             clock,
             member,
             acceptance: Acceptance::new(Verdict::Pending),
-        }))
+        })
     }
 }
 

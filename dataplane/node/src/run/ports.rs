@@ -79,9 +79,7 @@ pub(super) async fn serve_devices(
 /// Runs until it is dropped.
 async fn keep_disconnecting(frontend: &Frontend) {
     loop {
-        for tenant in frontend.connected_tenants() {
-            frontend.end_part_of_connections(tenant, 0, 1);
-        }
+        frontend.end_connections();
         tokio::time::sleep(DISCONNECT_EVERY).await;
     }
 }

@@ -55,8 +55,6 @@ pub(crate) struct ConnectionRecord {
     pub(crate) key: Key,
     pub(crate) connection: Connection,
     pub(crate) node: Option<Node>,
-    /// Its client has connected to another node than the one that serves it.
-    pub(crate) is_forwarded: bool,
     pub(crate) request: Connect,
     pub(crate) connect: Moment,
     pub(crate) connected: Option<Moment>,
@@ -202,8 +200,6 @@ pub(crate) struct Analysis<'a> {
     pub(crate) node_ends: Vec<(Moment, Option<Node>)>,
     /// When nodes were cut off from each other: begin and end.
     pub(crate) cut_offs: Vec<(Micros, Micros)>,
-    /// When tenants may have moved to other nodes: begin and end.
-    pub(crate) moves: Vec<(Micros, Micros)>,
     /// Each change of the service's health.
     pub(crate) health: Vec<(Micros, Health)>,
     pub(crate) dropped: BTreeMap<Key, u64>,
@@ -242,12 +238,6 @@ pub(crate) struct Read {
 }
 
 impl<'a> Analysis<'a> {
-    pub(crate) fn note_forwarded(&mut self, connection: Connection, to: Node) {
-        if let Some(record) = self.connections.get_mut(&connection) {
-            (record.node, record.is_forwarded) = (Some(to), true);
-        }
-    }
-
     /// Finds the subscriptions that match the topics of the received messages.
     pub(crate) fn match_received(&mut self) {
         for received in &self.received {

@@ -31,10 +31,8 @@ fn seen(entries: &[Entry], tenant: Tenant, figure: Figure) -> u64 {
             who.tenant == tenant && matches!(act, Act::Deliver(_))
         }
         (
-            Event::Forwarded { .. }
-            | Event::NodeEnded { .. }
+            Event::NodeEnded { .. }
             | Event::CutOff { .. }
-            | Event::TenantsMoved { .. }
             | Event::Health(_)
             | Event::Quiet
             | Event::Counted(_),

@@ -86,15 +86,11 @@ pub struct Entry {
 pub enum Event {
     /// A client did something, or received something.
     Act { who: Who, act: Act },
-    /// The node of a connection has forwarded it to this one, which serves it.
-    Forwarded { connection: Connection, to: Node },
     /// The process of a node is killed. Recorded just before. `None`: all nodes.
     NodeEnded { node: Option<Node> },
     /// Nodes are cut off from each other until then. Other nodes may assume that such a node is dead, and that its
     /// connections have ended.
     CutOff { until: Micros },
-    /// From then until now, tenants may have moved to other nodes. Their former nodes have ended their old connections.
-    TenantsMoved { since: Micros },
     /// The service has this health until the next such entry. It is healthy before the first one.
     Health(Health),
     /// Every client that is connected now has had enough time to receive all messages that are due to it.

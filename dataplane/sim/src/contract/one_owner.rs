@@ -4,11 +4,8 @@
 use std::collections::BTreeMap;
 
 use super::analysis::{Analysis, ConnectionRecord};
-use super::history::{Connection, MessageId, Micros, Moment};
+use super::history::{Connection, MessageId, Moment};
 use super::verdict::{Clause, Judged, Ruling};
-
-/// The time in which a client reads what a forwarding node still had in its buffer at a takeover.
-const FORWARDED_FLUSH: Micros = Micros::from_seconds(1);
 
 pub(crate) fn judge(analysis: &Analysis<'_>) -> Judged {
     let mut ruling = Ruling::new(analysis.history, Clause::OneOwner);
@@ -27,7 +24,7 @@ pub(crate) fn judge(analysis: &Analysis<'_>) -> Judged {
         };
         if moment > taken_over
             && !is_concurrent(record)
-            && !is_flush(analysis, record, message, moment, taken_over)
+            && !is_flush(analysis, message, moment, taken_over)
         {
             let what = format!("{what} on a connection that had been taken over");
             ruling.add_offence(what, &[record.connect, taken_over, moment]);
@@ -46,7 +43,6 @@ fn is_concurrent(record: &ConnectionRecord) -> bool {
 /// Whether this packet came soon after the takeover, for a message that was published before it.
 fn is_flush(
     analysis: &Analysis<'_>,
-    record: &ConnectionRecord,
     message: Option<MessageId>,
     moment: Moment,
     taken_over: Moment,
@@ -54,8 +50,7 @@ fn is_flush(
     let origin = message.and_then(|id| analysis.origin(id));
     let is_old = origin.is_none_or(|origin| origin.begun < taken_over);
     let late = analysis.at(moment).minus(analysis.at(taken_over));
-    is_old
-        && (late < analysis.rules.takeover_flush || (record.is_forwarded && late < FORWARDED_FLUSH))
+    is_old && late < analysis.rules.takeover_flush
 }
 
 /// All deliveries and acknowledgements, with their connections and messages.

@@ -76,7 +76,6 @@ impl<'a> Replay<'a> {
                 quiets: Vec::new(),
                 node_ends: Vec::new(),
                 cut_offs: Vec::new(),
-                moves: Vec::new(),
                 health: Vec::new(),
                 dropped: BTreeMap::new(),
                 fired: BTreeMap::new(),
@@ -102,12 +101,8 @@ impl<'a> Replay<'a> {
             self.last = entry.at;
             match &entry.event {
                 Event::Act { who, act } => self.act(moment, who, act),
-                Event::Forwarded { connection, to } => {
-                    self.analysis.note_forwarded(*connection, *to);
-                }
                 Event::NodeEnded { node } => self.node_ended(moment, *node),
                 Event::CutOff { until } => self.analysis.cut_offs.push((entry.at, *until)),
-                Event::TenantsMoved { since } => self.analysis.moves.push((*since, entry.at)),
                 Event::Health(health) => self.analysis.health.push((entry.at, *health)),
                 Event::Quiet => self.analysis.quiets.push(moment),
                 Event::Counted(counted) => self.analysis.counted.push((moment, *counted)),
@@ -221,7 +216,6 @@ impl<'a> Replay<'a> {
             key,
             connection,
             node: who.node,
-            is_forwarded: false,
             request: request.clone(),
             connect: moment,
             connected: None,

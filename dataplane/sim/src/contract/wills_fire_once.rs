@@ -16,8 +16,6 @@ use super::verdict::{Clause, Judged, Ruling};
 
 /// If a node is silent for this long, the other nodes assume that it is dead.
 const ASSUMED_DEAD_AFTER: Micros = Micros::from_seconds(4);
-/// A node accepts no connection of a tenant for at least this long before it ends the old ones.
-const MOVED_AFTER: Micros = Micros(2_800_000);
 
 pub(crate) fn judge(analysis: &Analysis<'_>) -> Judged {
     let mut ruling = Ruling::new(analysis.history, Clause::WillsFireOnce);
@@ -100,8 +98,7 @@ impl Expected {
             && resumed_at.is_some_and(|at| analysis.at(at).plus(slack) < first.plus(delay));
         let back_at = returns.last().and_then(|next| next.connected);
         let stored = end_stored_by(analysis, record, ended_last, back_at);
-        let grace_ends = grace_end(analysis, record, ended_first, stored)
-            .max(grace_end_after_move(analysis, record, ended_last));
+        let grace_ends = grace_end(analysis, record, ended_first, stored);
         let due = ended_last.map(|last| last.plus(delay).max(grace_ends));
         let has_grace = grace_ends > Micros(0) && analysis.rules.will_grace > Micros(0);
         let may_be_resumed = (delay > Micros(0) && !is_clean) || has_grace;
@@ -186,21 +183,6 @@ fn grace_end(
         cuts.map(|(from, until)| first.max(*until).max(from.plus(ASSUMED_DEAD_AFTER)));
     let last = again.into_iter().chain(reconnected).max();
     last.map_or(Micros(0), |again| again.plus(analysis.rules.will_grace))
-}
-
-/// The same for a connection that its node may have ended because its tenant has moved.
-fn grace_end_after_move(
-    analysis: &Analysis<'_>,
-    record: &ConnectionRecord,
-    ended_last: Option<Micros>,
-) -> Micros {
-    let old_from = analysis.at(record.connect).plus(MOVED_AFTER);
-    let is_during_move = |ended: &Micros| {
-        let mut moves = analysis.moves.iter();
-        moves.any(|(from, until)| old_from.max(*from) <= *ended.min(until))
-    };
-    let ended = ended_last.filter(is_during_move);
-    ended.map_or(Micros(0), |ended| ended.plus(analysis.rules.will_grace))
 }
 
 /// From when on a server may have decided on the end that showed at `ended`. It finishes its present request before it closes.

@@ -11,17 +11,11 @@ impl fmt::Display for Entry {
         write!(f, "{seconds}.{micros:06} s ")?;
         match &self.event {
             Event::Act { who, act } => write!(f, "{}: {}", who_text(who), act_text(act)),
-            Event::Forwarded { connection, to } => write!(
-                f,
-                "connection {} is forwarded to node {}",
-                connection.0, to.0
-            ),
             Event::NodeEnded { node: Some(node) } => {
                 write!(f, "the process of node {} ends", node.0)
             }
             Event::NodeEnded { node: None } => f.write_str("the processes of all nodes end"),
             Event::CutOff { until } => write!(f, "nodes are cut off until {} us", until.0),
-            Event::TenantsMoved { since } => write!(f, "tenants have moved since {} us", since.0),
             Event::Health(health) => write!(f, "the service is {health:?} from now on"),
             Event::Quiet => f.write_str("quiet moment: everything due was delivered"),
             Event::Counted(counted) => write!(f, "the server counted {counted:?}"),

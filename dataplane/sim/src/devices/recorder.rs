@@ -28,7 +28,7 @@ struct Shared {
     history: Mutex<History>,
     connections: AtomicU32,
     messages: AtomicU64,
-    /// Number of node processes that ended, and of forwarded connections that broke.
+    /// Number of node processes that ended.
     ends: AtomicU64,
     /// When the last entry was made.
     last: AtomicU64,
@@ -82,22 +82,10 @@ impl Recorder {
         self.0.ends.fetch_add(1, Ordering::SeqCst);
     }
 
-    /// A forwarded connection ends, although the serving node has not closed it. So its end does not show that a DISCONNECT
-    /// has arrived.
-    pub(crate) fn stream_breaks(&self) {
-        self.0.ends.fetch_add(1, Ordering::SeqCst);
-    }
-
     /// Records that nodes are cut off from each other for this time.
     pub fn cut_off_for(&self, lasts: Duration) {
         let until = Micros(micros(self.0.begun.elapsed() + lasts));
         self.event(Event::CutOff { until });
-    }
-
-    /// Records that tenants may have moved to other nodes since this time.
-    pub fn tenants_moved_since(&self, since: Instant) {
-        let since = Micros(micros(since.duration_since(self.0.begun)));
-        self.event(Event::TenantsMoved { since });
     }
 
     /// Says what clients may expect from now on.
@@ -187,7 +175,7 @@ impl ConnectionLog {
         }
     }
 
-    /// How many node processes have ended so far, and forwarded connections have broken.
+    /// How many node processes have ended so far.
     pub(crate) fn ends(&self) -> u64 {
         self.recorder.0.ends.load(Ordering::SeqCst)
     }

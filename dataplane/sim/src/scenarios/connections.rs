@@ -39,7 +39,11 @@ fn a_message_does_not_wait_beyond_its_expiry_for_a_late_connack() {
         let mut writer = tenant.connect(near, "writer").await?;
         let mut old = tenant.stored(near, "reader").await?;
         old.subscribe(TOPIC, AtMostOnce).await?;
-        // The next connection gets its CONNACK only when this SUBSCRIBE is done.
+        // The next connection gets its CONNACK only when this SUBSCRIBE is done, which waits for the nodes that use the tenant.
+        let _elsewhere = [
+            tenant.connect(far, "far").await?,
+            tenant.connect(other, "other").await?,
+        ];
         let world = tenant.nodes.world;
         // Either of the other nodes may lead the routes.
         let ways = [(near, far), (near, other)];

@@ -16,7 +16,6 @@ fn on_settled(ephemeral: u64, scenario: impl AsyncFnOnce(Tenant<'_>) -> Outcome)
     let mut topology = Topology::fixed(3 + ephemeral);
     for node in &mut topology.0[3..] {
         (node.is_ephemeral, node.roles) = (true, vec![Role::Devices]);
-        node.remote_stores = StoreKind::ALL.to_vec();
     }
     let plan = Plan {
         topology,

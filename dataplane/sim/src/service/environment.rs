@@ -16,7 +16,6 @@ use crate::rng::Rng;
 use crate::service::log_reader::LogReader;
 use crate::service::members::Members;
 use crate::service::plan::Plan;
-use crate::service::streams::Streams;
 
 /// The plan of a run, and the simulated surroundings that all its nodes and clients share.
 #[derive(Debug)]
@@ -35,7 +34,6 @@ pub(crate) struct Environment {
     pub(crate) configs: SimNet,
     /// While it is set, a node that starts has only its peers to catch up with.
     pub(crate) is_control_plane_down: AtomicBool,
-    pub(crate) streams: Streams,
     pub(crate) members: Members,
     pub(crate) time: TimeNeverJumps,
     /// How many cuts keep the messages of the first node from the second.
@@ -49,7 +47,6 @@ impl Environment {
         let net = |part| SimNet::new(quiet, Rng::of_part(seed, part), journal.clone(), None);
         let recorder = Recorder::new(Some(journal.clone()));
         Arc::new(Self {
-            streams: Streams::new(recorder.clone()),
             recorder,
             log_reader: Arc::default(),
             shards: net(2),
@@ -71,7 +68,6 @@ impl Environment {
         self.peers.disconnect(node);
         self.relays.disconnect(node);
         self.configs.disconnect(node);
-        self.streams.disconnect(node);
         self.members.stop(node);
     }
 
@@ -82,7 +78,6 @@ impl Environment {
         self.peers.cut(from, to);
         self.relays.cut(from, to);
         self.configs.cut(from, to);
-        self.streams.silence(&[from, to]);
     }
 
     pub(crate) fn mend(&self, from: NodeId, to: NodeId) {
@@ -94,9 +89,6 @@ impl Environment {
             self.peers.mend(from, to);
             self.relays.mend(from, to);
             self.configs.mend(from, to);
-            if !cuts.contains_key(&(to, from)) {
-                self.streams.reset(from, to);
-            }
         }
     }
 

@@ -35,8 +35,6 @@ struct List {
 struct Record {
     /// Of two records of a node, the one with more changes is newer.
     changes: u64,
-    /// How many processes of the node have begun.
-    starts: u64,
     placement: NodePlacement,
     /// When the owner of the list last reached this node.
     reached_at: Instant,
@@ -92,7 +90,6 @@ impl Members {
             record.changes = u64::MAX;
             record.placement.state = PlacementState::Removed;
             record.placement.roles.clear();
-            record.placement.in_use = PlacementGroups::NONE;
         }
     }
 
@@ -111,22 +108,12 @@ impl Members {
             .map_or(ClusterLevel::FLOOR, |list| list.level)
     }
 
-    /// A process of the node begins. It does not know yet which replicas it needs.
+    /// A process of the node begins.
     pub(crate) fn start(&self, node: NodeId) {
-        self.change(node, |own| {
-            (own.ready, own.in_use) = (PlacementGroups::NONE, PlacementGroups::ALL);
-        });
+        self.change(node, |own| own.ready = PlacementGroups::NONE);
         if let Some(list) = self.0.lock().get_mut(&node) {
             list.is_running = true;
-            list.records.entry(node).and_modify(|own| own.starts += 1);
         }
-    }
-
-    /// How often a node has started, as far as another has heard. `None`: that one does not reach it.
-    pub(crate) fn starts_of(&self, node: NodeId, seen_by: NodeId) -> Option<u64> {
-        let lists = self.0.lock();
-        let record = lists.get(&seen_by)?.records.get(&node)?;
-        (record.reached_at.elapsed() < UNREACHABLE_AFTER).then_some(record.starts)
     }
 
     /// The process of the node has ended.
@@ -189,7 +176,7 @@ impl List {
         for (node, theirs) in &other.records {
             let ours = self.records.entry(*node).or_insert_with(|| theirs.clone());
             if theirs.changes > ours.changes {
-                (ours.changes, ours.starts) = (theirs.changes, theirs.starts);
+                ours.changes = theirs.changes;
                 ours.placement.clone_from(&theirs.placement);
             }
         }
@@ -200,14 +187,11 @@ impl Record {
     fn new(node: &NodePlan) -> Self {
         Self {
             changes: 0,
-            starts: 0,
             placement: NodePlacement {
                 roles: node.roles.clone(),
                 is_ephemeral: node.is_ephemeral,
                 dedicated_to: node.is_dedicated.then(|| tenants::id(Tenant(1))),
-                remote_stores: node.remote_stores.clone(),
                 ready: PlacementGroups::NONE,
-                in_use: PlacementGroups::ALL,
                 ..NodePlacement::active(node.id)
             },
             reached_at: Instant::now(),

@@ -31,7 +31,6 @@ use crate::service::bills::Bills;
 use crate::service::catch_up::{self, ConfigHandler};
 use crate::service::clock::MachineClock;
 use crate::service::environment::Environment;
-use crate::service::forwarding::Forwarding;
 use crate::service::log_reader::LogReader;
 use crate::service::network::Link;
 use crate::service::pipe::{CutHandle, ServerEnd};
@@ -126,19 +125,9 @@ impl Process {
         Some((live.received, live.delivered))
     }
 
-    /// Whether it takes new connections of a tenant itself.
-    pub(crate) fn serves(&self, tenant: TenantId) -> bool {
-        let has_routes = !tenant.is_spread() || self.stores.dist.is_in_contact(tenant);
-        self.view
-            .as_ref()
-            .is_none_or(|view| view.serves(tenant) && has_routes)
-    }
-
     /// Whether it still has connections or votes, and so cannot leave yet.
     pub(crate) fn has_work(&self) -> bool {
-        let metrics = self.frontend.metrics();
-        let connections = metrics.connections.get() + metrics.connections_forwarded.get();
-        connections > 0 || !self.engine.voting_shards().is_empty()
+        self.frontend.metrics().connections.get() > 0 || !self.engine.voting_shards().is_empty()
     }
 
     /// The state of its replicas, as text.
@@ -299,7 +288,7 @@ impl Node {
         let stores = tokio::select! {
             biased;
             cause = fenced(&engine) => return Err(Refused(cause)),
-            stores = self.open_stores(env, &engine, &link, view.as_ref()) => stores?,
+            stores = self.open_stores(env, &engine, &link) => stores?,
         };
         let (shared, id) = (Arc::clone(env), self.id);
         engine.keep_time(move || shared.members.present(id));
@@ -322,13 +311,8 @@ impl Node {
         };
         let frontend = Frontend::start(services, frontend_environment);
         if let Some(view) = view.clone() {
-            let forwarding = Forwarding {
-                env: Arc::clone(env),
-                view: view.clone(),
-                relay: link.relay.clone(),
-                stop: stop.clone(),
-            };
-            spawn_until(&stop, forwarding.start(frontend.clone()));
+            let draining = self.draining.clone();
+            frontend.admit_while(move || !draining.is_cancelled());
             let parts = (engine.clone(), stores.clone(), frontend.clone());
             spawn_until(&stop, view.follow(Arc::clone(env), parts));
         } else {
@@ -360,19 +344,12 @@ impl Node {
         env: &Environment,
         engine: &Engine,
         link: &Link,
-        view: Option<&View>,
     ) -> Result<Stores, Refused> {
         if env.plan.is_cluster() {
             self.found(env, engine).await?;
             link.serve(Service::Engine, engine.downgrade());
         }
-        Ok(match view.zip(env.plan.topology.node(self.id)) {
-            Some((view, own)) => {
-                let opening = Stores::open_with_remote(engine, &own.remote_stores, view.layouts());
-                opening.await?.until_first_replicas().await
-            }
-            None => Stores::open(engine, env.plan.ranges).await?,
-        })
+        Ok(Stores::open(engine, env.plan.ranges).await?)
     }
 
     /// The first node makes the key ranges of all stores, once.
@@ -462,10 +439,7 @@ impl Node {
         env.recorder.node_ends(self.name());
         match stop {
             Stop::Kill => {}
-            Stop::CutPower => {
-                self.disk.cut_power();
-                env.streams.cut_power(self.id);
-            }
+            Stop::CutPower => self.disk.cut_power(),
             Stop::Shutdown => {
                 process.frontend.shutdown().await;
                 process.stop.cancel();

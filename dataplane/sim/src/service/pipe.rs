@@ -1,4 +1,4 @@
-//! A simulated connection between a device and its node, or between two nodes if it is forwarded. It carries bytes in both
+//! A simulated connection between a device and its node. It carries bytes in both
 //! directions until one side closes it or is cut off.
 
 use std::collections::VecDeque;
@@ -14,7 +14,7 @@ use tessera_frontend::DeviceStream;
 use tokio::io::{AsyncRead, AsyncWrite, Interest, ReadBuf, Ready};
 use tokio::sync::Notify;
 
-use crate::devices::{Recorder, Wire};
+use crate::devices::Wire;
 
 /// Most bytes that one read or write moves.
 const BURST_BYTES_MAX: usize = 4_096;
@@ -40,19 +40,13 @@ struct State {
     capacity: usize,
     /// Nothing more is sent. What has arrived can still be read.
     is_closed: bool,
-    /// Nothing arrives, and neither side learns that the other has closed it.
-    is_silent: bool,
     /// A node waits for it to be readable, or writable.
     wakers: Vec<Waker>,
 }
 
 impl State {
-    fn is_seen_closed(&self) -> bool {
-        self.is_closed && !self.is_silent
-    }
-
     fn is_readable(&self) -> bool {
-        !self.is_silent && (self.is_closed || !self.bytes.is_empty())
+        self.is_closed || !self.bytes.is_empty()
     }
 }
 
@@ -86,7 +80,7 @@ impl Way {
 
     fn is_writable(&self) -> bool {
         let state = self.state.lock();
-        state.is_seen_closed() || state.bytes.len() < state.capacity
+        state.is_closed || state.bytes.len() < state.capacity
     }
 
     /// `None`: nothing to read yet. Empty: nothing more comes.
@@ -105,7 +99,7 @@ impl Way {
     /// How much was taken; `None`: there is no room yet.
     fn write(&self, bytes: &[u8]) -> Option<io::Result<usize>> {
         let mut state = self.state.lock();
-        if state.is_seen_closed() {
+        if state.is_closed {
             return Some(Err(io::ErrorKind::BrokenPipe.into()));
         }
         let room = state.capacity.saturating_sub(state.bytes.len());
@@ -208,50 +202,6 @@ impl Drop for DeviceEnd {
     }
 }
 
-/// The side of a node that forwards a device.
-#[derive(Debug)]
-pub(crate) struct ForwardingEnd {
-    pub(crate) end: DeviceEnd,
-    pub(crate) recorder: Recorder,
-}
-
-impl Drop for ForwardingEnd {
-    fn drop(&mut self) {
-        if !self.end.0.to_device.state.lock().is_seen_closed() {
-            self.recorder.stream_breaks();
-        }
-    }
-}
-
-impl AsyncRead for ForwardingEnd {
-    fn poll_read(
-        self: Pin<&mut Self>,
-        cx: &mut Context<'_>,
-        buf: &mut ReadBuf<'_>,
-    ) -> Poll<io::Result<()>> {
-        self.end.0.to_device.poll_read(cx, buf)
-    }
-}
-
-impl AsyncWrite for ForwardingEnd {
-    fn poll_write(
-        self: Pin<&mut Self>,
-        cx: &mut Context<'_>,
-        bytes: &[u8],
-    ) -> Poll<io::Result<usize>> {
-        self.end.0.to_server.poll_write(cx, bytes)
-    }
-
-    fn poll_flush(self: Pin<&mut Self>, _cx: &mut Context<'_>) -> Poll<io::Result<()>> {
-        Poll::Ready(Ok(()))
-    }
-
-    fn poll_shutdown(self: Pin<&mut Self>, _cx: &mut Context<'_>) -> Poll<io::Result<()>> {
-        self.end.0.to_server.close();
-        Poll::Ready(Ok(()))
-    }
-}
-
 /// The server's side.
 pub(crate) struct ServerEnd(Arc<Pipe>);
 
@@ -285,25 +235,6 @@ impl CutHandle {
         if let Some(pipe) = self.0.upgrade() {
             pipe.to_server.reset();
             pipe.to_device.close();
-        }
-    }
-
-    /// Nothing arrives any more, and neither side is told.
-    pub(crate) fn silence(&self) {
-        if let Some(pipe) = self.0.upgrade() {
-            for way in [&pipe.to_server, &pipe.to_device] {
-                way.state.lock().is_silent = true;
-            }
-        }
-    }
-
-    /// Both sides learn that the connection is over. What was on its way is lost.
-    pub(crate) fn reset(&self) {
-        if let Some(pipe) = self.0.upgrade() {
-            for way in [&pipe.to_server, &pipe.to_device] {
-                way.state.lock().is_silent = false;
-                way.reset();
-            }
         }
     }
 

@@ -3,9 +3,9 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use tessera_frontend::{Frontend, ServedSlots, Stores};
+use tessera_frontend::{Drain, Frontend, Stores};
 use tessera_shard::{DiskState, Engine, Layout, PlacementState};
-use tessera_tenancy::{NodeId, TenantId};
+use tessera_tenancy::NodeId;
 use tokio::sync::watch;
 use tokio::time::sleep;
 use tokio_util::sync::CancellationToken;
@@ -54,43 +54,30 @@ impl View {
         (view, gossip)
     }
 
-    pub(crate) fn layouts(&self) -> watch::Receiver<Arc<Layout>> {
-        self.layouts.clone()
-    }
-
     pub(crate) fn layout(&self) -> Arc<Layout> {
         Arc::clone(&self.layouts.borrow())
     }
 
-    /// Whether the node takes new connections of a tenant itself.
-    pub(crate) fn serves(&self, tenant: TenantId) -> bool {
-        let layout = self.layout();
-        let serves_spread = tenant.is_spread() && layout.serves_spread_tenants(self.node);
-        !self.draining.is_cancelled()
-            && (serves_spread || layout.serves(self.node, layout.group_of(tenant)))
-    }
-
-    /// Gives up tenants that have moved, and tells the other members which ones the node can serve. Never returns.
+    /// Gives up the devices of a node that leaves, and tells the other members which ones the node can serve. Never returns.
     pub(crate) async fn follow(
         self,
         env: Arc<Environment>,
         (engine, stores, frontend): (Engine, Stores, Frontend),
     ) {
-        let mut served = ServedSlots::new(engine.clone(), frontend.clone());
+        let mut drain = Drain::new(frontend.clone());
         loop {
-            let connected = frontend.connected_tenants();
-            if connected.into_iter().any(|tenant| !self.serves(tenant)) {
-                // The tenant has moved, or the lease is over. For its clients both are like a cut: the server ends their
-                // connections, and their wills wait for them.
-                env.recorder.cut_off_for(ServedSlots::ROUND_PAUSE * 2);
+            if self.draining.is_cancelled() && !frontend.connected_tenants().is_empty() {
+                // For its clients that is like a cut: the server ends their connections, and their wills wait for them.
+                env.recorder.cut_off_for(Drain::ROUND_PAUSE * 2);
             }
-            let in_use = served.follow(&self.layout(), self.draining.is_cancelled());
+            drain.run_round();
+            frontend.share_limits(self.layout().count_device_nodes());
             let ready = stores.ready_groups(&self.layout());
             let may_lead = *engine.disk_state().borrow() != DiskState::Full && !engine.is_slow();
             env.members.change(self.node, |own| {
-                (own.ready, own.in_use, own.may_lead) = (ready, in_use, may_lead);
+                (own.ready, own.may_lead) = (ready, may_lead);
             });
-            sleep(ServedSlots::ROUND_PAUSE).await;
+            sleep(Drain::ROUND_PAUSE).await;
         }
     }
 

@@ -180,8 +180,6 @@ impl Plan {
         if initial >= NODES_PER_SLICE as u64 && rng.chance(DEDICATED_PER_MILLE) {
             plan.topology.add_dedicated(rng);
         }
-        let founders = plan.founders();
-        plan.topology.use_remote_stores(&founders);
         plan
     }
 

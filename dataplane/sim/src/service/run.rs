@@ -68,8 +68,6 @@ pub struct Counts {
     pub connections: u64,
     /// Those of a client that was still connected.
     pub takeovers: u64,
-    /// Connections that one node forwarded to another.
-    pub forwarded: u64,
     /// Messages that clients published.
     pub published: u64,
     /// PUBLISH packets that were sent again.
@@ -316,7 +314,6 @@ impl Counts {
         let mut counts = Self::default();
         let mut connected = std::collections::BTreeMap::new();
         for entry in history.entries() {
-            counts.forwarded += u64::from(matches!(entry.event, Event::Forwarded { .. }));
             let Event::Act { who, act } = &entry.event else {
                 continue;
             };
@@ -356,7 +353,6 @@ impl Counts {
     pub(crate) fn add(&mut self, other: &Self) {
         self.connections += other.connections;
         self.takeovers += other.takeovers;
-        self.forwarded += other.forwarded;
         self.published += other.published;
         self.sent_again += other.sent_again;
         self.acknowledged += other.acknowledged;
@@ -426,7 +422,6 @@ mod tests {
         let ran = run(plan.briefly().without_faults(), false).unwrap();
         assert_eq!(ran.record.violation, None);
         assert_eq!(ran.record.faults.get(&FaultKind::MembersChanged), Some(&2));
-        assert!(ran.counts.forwarded > 0, "{:?}", ran.counts);
         assert!(ran.counts.answers_timed > 100, "{:?}", ran.counts);
     }
 }

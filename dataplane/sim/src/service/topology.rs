@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use tessera_shard::{NODES_PER_SLICE, Role, StoreKind};
+use tessera_shard::{NODES_PER_SLICE, Role};
 use tessera_tenancy::NodeId;
 
 use crate::rng::Rng;
@@ -44,8 +44,6 @@ pub(crate) struct NodePlan {
     /// Unlike a real one it keeps its id, so its restarts are also those of a node
     /// that has lost its lease and goes on.
     pub(crate) is_ephemeral: bool,
-    /// The stores that it uses without a replica.
-    pub(crate) remote_stores: Vec<StoreKind>,
     /// It has only the first tenant.
     pub(crate) is_dedicated: bool,
     /// `None`: it is a member from the start.
@@ -80,7 +78,6 @@ impl Topology {
             roles: Role::ALL.to_vec(),
             is_ephemeral: false,
             is_dedicated: false,
-            remote_stores: Vec::new(),
             joins_after: None,
             leaves_after: None,
             reassigns_after: Vec::new(),
@@ -151,7 +148,6 @@ impl Topology {
                 roles: vec![Role::Devices],
                 is_ephemeral: true,
                 is_dedicated: false,
-                remote_stores: StoreKind::ALL.to_vec(),
                 joins_after: changes_after.filter(|_| is_second),
                 leaves_after: changes_after.filter(|_| !is_second),
                 reassigns_after: Vec::new(),
@@ -167,7 +163,6 @@ impl Topology {
                 id: NodeId(self.0.len() as u64 + 1),
                 roles: Role::ALL.to_vec(),
                 is_ephemeral: false,
-                remote_stores: Vec::new(),
                 is_dedicated: true,
                 joins_after: Some(rng.millis(0, CHANGES_WITHIN_MS)),
                 leaves_after: leave
@@ -175,22 +170,6 @@ impl Topology {
                 reassigns_after: Vec::new(),
             });
         }
-    }
-
-    /// Lets permanent nodes use the stores without a replica whose roles they lack. The founders have replicas of all.
-    pub(crate) fn use_remote_stores(&mut self, founders: &[NodeId]) {
-        for node in self
-            .0
-            .iter_mut()
-            .filter(|node| !node.is_ephemeral && !founders.contains(&node.id))
-        {
-            let lacks = |kind: &StoreKind| !node.roles.contains(&Role::from(*kind));
-            node.remote_stores = StoreKind::OPTIONAL.into_iter().filter(lacks).collect();
-        }
-    }
-
-    pub(crate) fn node(&self, id: NodeId) -> Option<&NodePlan> {
-        self.0.iter().find(|node| node.id == id)
     }
 
     /// The members at the start.

@@ -8,7 +8,6 @@ use std::time::Duration;
 
 use parking_lot::Mutex;
 use tessera_shard::{Role, ShardId};
-use tessera_tenancy::TenantId;
 
 use crate::contract::Tenant;
 use crate::devices::{self, Dialed, Phases, Recorder};
@@ -158,8 +157,8 @@ impl World {
         unsteady.map(|shard| format!("the replicas of shard {shard} still change"))
     }
 
-    /// Any node with open ports. `None`: it is down, or knows no node that serves the tenant.
-    fn entrance(&self, rng: &mut Rng, tenant: TenantId) -> Option<(&Node, Process)> {
+    /// Any node with open ports. `None`: it is down.
+    fn entrance(&self, rng: &mut Rng) -> Option<(&Node, Process)> {
         let plans = self.env.plan.topology.0.iter().zip(&self.nodes);
         let open = plans.filter(|(plan, node)| {
             plan.roles.contains(&Role::Devices)
@@ -168,13 +167,7 @@ impl World {
         });
         let open: Vec<&Node> = open.map(|(_, node)| &**node).collect();
         let first = *open.get(rng.index(open.len()))?;
-        let process = first.process()?;
-        if process.serves(tenant) {
-            return Some((first, process));
-        }
-        let layout = process.view.as_ref()?.layout();
-        let can_forward = !layout.servers(layout.group_of(tenant)).is_empty();
-        can_forward.then_some((first, process))
+        Some((first, first.process()?))
     }
 }
 
@@ -198,10 +191,10 @@ impl devices::World for World {
     }
 
     async fn dial(&self, rng: &mut Rng, tenant: Tenant) -> Option<Dialed<DeviceEnd>> {
-        let (node, process) = self.entrance(rng, tenants::id(tenant))?;
+        let (node, process) = self.entrance(rng)?;
         let capacity = rng.pick(&self.env.plan.pipe_bytes);
         let (wire, server) = pipe::connect(capacity);
-        // Events and forwarding name a connection only by its address.
+        // Events name a connection only by its address.
         let address = Ipv4Addr::from_bits(self.env.recorder.next_connection().0);
         let port = self.ports.fetch_add(1, Ordering::Relaxed);
         process.serve(server, SocketAddr::from((address, port)));

@@ -9,7 +9,7 @@ use std::sync::Arc;
 
 use bytes::Bytes;
 use tessera_shard::{
-    ApplyContext, KEY_BYTES_MAX, KeyRange, NewNotices, RowError, Rows, RowsMut, Scope, StateMachine,
+    ApplyContext, KEY_BYTES_MAX, NewNotices, RowError, Rows, RowsMut, Scope, StateMachine,
 };
 use tessera_store_base::{NodeSession, OwnerEpoch, fences};
 use tessera_tenancy::{Incarnation, NodeId, TenantId};
@@ -22,7 +22,6 @@ use crate::keys::{
 };
 use crate::nodes::{Generation, NodeSessions, Sessions, forgotten_up_to};
 use crate::notice::Notice;
-use crate::own_sessions::OwnSessions;
 use crate::route::{Receiver, RouteOptions};
 use crate::tries::{Change, Memory, Tries};
 
@@ -37,20 +36,14 @@ pub(crate) const ENDED_ROUTES_PER_STEP: u32 = 500;
 pub(crate) struct Routes {
     tries: Tries,
     nodes: NodeSessions,
-    own: Arc<OwnSessions>,
 }
 
 impl Routes {
     /// `generation` counts the changes of node sessions; `memory` holds the tries.
-    pub(crate) fn new(
-        generation: Arc<Generation>,
-        memory: Arc<Memory>,
-        own: Arc<OwnSessions>,
-    ) -> Self {
+    pub(crate) fn new((generation, memory): (Arc<Generation>, Arc<Memory>)) -> Self {
         Self {
             tries: Tries::new(memory),
             nodes: NodeSessions::new(generation),
-            own,
         }
     }
 
@@ -148,10 +141,6 @@ impl StateMachine for Routes {
     fn opened(&self, rows: &dyn Rows) -> Result<(), RowError> {
         self.tries.rebuild(rows)?;
         self.nodes.rebuild(rows)
-    }
-
-    fn removed(&self, start: &[u8], end: Option<&[u8]>) {
-        self.own.lose(&KeyRange::new(start, end));
     }
 }
 

@@ -57,7 +57,7 @@ impl Dist {
 
     /// Whether this store has any row of a tenant, as far as this node has applied the log.
     pub fn has_data(&self, tenant: TenantId) -> Result<bool, ReadError> {
-        if self.has_no_replicas() {
+        if self.store.has_no_replicas() {
             return Ok(false);
         }
         let shard = self.store.shard_for(tenant, &[]);

@@ -12,14 +12,14 @@
 //! - `keys`: the table of all keys and values. `command`: the commands in the log. `apply`: what
 //!   they do to rows. `tries`, `nodes`: routes and node sessions in memory, read from rows.
 //!   `radix`: the map below a trie. `lease`: which node session may still act.
-//! - [`Dist::open_remote`], `mirror`, `notice`: the same on a node without a replica.
+//! - `mirror`, `notice`: how a node of a cluster keeps them current.
 //!
 //! # Invariants
 //! - The key of each route begins with its tenant, and each trie belongs to one tenant. So no read
 //!   sees two tenants.
 //! - When [`Dist::add_routes`] is done, the routes are on disk and in every later snapshot on this
-//!   node, and the generation has grown. The same is true for [`Dist::remove_routes`]. A node without a
-//!   replica shows them after [`Dist::catch_up`].
+//!   node, and the generation has grown. The same is true for [`Dist::remove_routes`]. A node of a
+//!   cluster shows them after [`Dist::catch_up`].
 //! - A transient route names its node session. An ended session gets no new route, and its routes
 //!   are removed before the node's next session serves clients.
 //! - `apply` is deterministic, never panics, and touches at most 1,000 rows.

@@ -1,4 +1,4 @@
-//! What a node without a replica keeps in place of the state machines: the node sessions of all shards, and the tries of the
+//! What a node of a cluster knows of dist, whether it has replicas or not: the node sessions of all shards, and the tries of the
 //! tenants that it watches. Notices keep both current.
 
 use std::sync::Arc;

@@ -1,6 +1,6 @@
 //! The service that a node calls: opens the store, adds and removes routes, and gives readers the
-//! routes of a tenant. `sessions`, `leases` and `fences` have the node sessions, and `remote` what only a node without a
-//! replica does.
+//! routes of a tenant. `sessions`, `leases` and `fences` have the node sessions, and `remote` what only a node of a
+//! cluster does.
 
 mod fences;
 mod lease_length;
@@ -13,8 +13,8 @@ use std::sync::Arc;
 
 use tessera_mqtt::FilterSpec;
 use tessera_shard::{
-    ChangeError, Engine, KEY_BYTES_MAX, OpenError, Payers, ProposeError, ReadError, RowError,
-    ShardId, ShardStatus, StepBudget, Store, StoreKind, Submission, Walks,
+    ChangeError, Engine, KEY_BYTES_MAX, Layout, OpenError, Payers, PlacementGroups, ProposeError,
+    ReadError, RowError, ShardId, ShardStatus, StepBudget, Store, StoreKind, Submission, Walks,
 };
 use tessera_store_base::OwnerEpoch;
 use tessera_store_base::fences::{Fences, StampedProposal};
@@ -23,6 +23,7 @@ use tessera_tenancy::{Incarnation, NodeId, TenantId};
 use crate::apply::Routes;
 use crate::command::{Command, ROWS_PER_COMMAND_MAX, Refusal, Reply, RouteName};
 use crate::keys::{DecodeError, Identity, route_key};
+use crate::mirror::Mirror;
 use crate::nodes::Generation;
 use crate::own_sessions::OwnSessions;
 use crate::route::{Receiver, RouteOptions};
@@ -50,30 +51,8 @@ pub struct Dist {
     memory: Arc<Memory>,
     /// `None`: this node is alone, and nobody ends its session.
     leases: Option<Arc<Leases>>,
-    /// `None`: this node has replicas.
+    /// The same.
     remote: Option<Arc<Remote>>,
-}
-
-/// What the service has in common with the state machines of all shards.
-#[derive(Debug, Clone, Default)]
-struct Shared {
-    generation: Arc<Generation>,
-    memory: Arc<Memory>,
-    own: Arc<OwnSessions>,
-}
-
-impl Shared {
-    fn maker(&self) -> impl Fn(ShardId) -> Routes + Send + Sync + use<> {
-        let shared = self.clone();
-        move |_shard| {
-            let Self {
-                generation,
-                memory,
-                own,
-            } = shared.clone();
-            Routes::new(generation, memory, own)
-        }
-    }
 }
 
 /// Why the store could not be opened.
@@ -121,7 +100,7 @@ pub enum LoadError {
     /// The shard could not be read.
     #[error(transparent)]
     Read(#[from] ReadError),
-    /// This node has no replica, and the shard has not agreed to tell it of changes.
+    /// The shard has not agreed to tell this node of changes.
     #[error(transparent)]
     Watch(#[from] RouteError),
     /// The process is shutting down.
@@ -133,30 +112,38 @@ impl Dist {
     /// Opens the store. `ranges` (1 to 256) is how many key ranges a new store of a node that is alone
     /// begins with; several nodes have those that [`Engine::init_store`] made.
     ///
-    /// A node that is alone has its session when this returns (see [`enter`](Self::enter)). One of
-    /// several has the replicas that are there; see [`shards_to_enter`](Self::shards_to_enter).
+    /// A node that is alone has its session when this returns (see [`enter`](Self::enter)). For one of
+    /// several, see [`shards_to_enter`](Self::shards_to_enter).
     pub async fn open(engine: &Engine, ranges: usize) -> Result<Self, DistOpenError> {
-        let shared = Shared::default();
-        let store = engine.open_or_join_store(StoreKind::Dist, ranges, shared.maker());
-        let dist = Self::new(engine, store.await?, shared, None);
-        if dist.leases.is_none() {
-            dist.enter().await?;
-        }
-        Ok(dist)
-    }
-
-    fn new(engine: &Engine, store: Store<Routes>, shared: Shared, remote: Option<Remote>) -> Self {
-        Self {
+        let (generation, memory) = (Arc::<Generation>::default(), Arc::<Memory>::default());
+        let remote = engine
+            .transport()
+            .map(|_| Arc::new(Remote::new(&generation, &memory)));
+        // In a cluster, notices keep the tries current, and the replicas have none.
+        let of_replicas = match remote {
+            Some(_) => Default::default(),
+            None => (Arc::clone(&generation), Arc::clone(&memory)),
+        };
+        let make = move |_shard| Routes::new(of_replicas.clone());
+        let store = engine
+            .open_or_join_store(StoreKind::Dist, ranges, make)
+            .await?;
+        let dist = Self {
             fences: Fences::new(store.clone()),
             store,
             node: engine.node(),
             incarnation: engine.incarnation(),
-            own: shared.own,
-            generation: shared.generation,
-            memory: shared.memory,
+            own: Arc::default(),
+            generation,
+            memory,
             leases: engine.transport().map(|_| Arc::default()),
-            remote: remote.map(Arc::new),
+            remote,
+        };
+        match &dist.remote {
+            Some(remote) => dist.store.watch_with(Arc::<Mirror>::clone(&remote.mirror)),
+            None => dist.enter().await?,
         }
+        Ok(dist)
     }
 
     /// This node.
@@ -164,8 +151,8 @@ impl Dist {
         self.node
     }
 
-    /// Whether the store was opened with [`open_remote`](Self::open_remote).
-    pub const fn has_no_replicas(&self) -> bool {
+    /// See [`Store::is_remote`].
+    pub const fn is_remote(&self) -> bool {
         self.remote.is_some()
     }
 
@@ -192,7 +179,7 @@ impl Dist {
     /// holds the result, it stays in memory and shows every change.
     pub async fn tenant(&self, tenant: TenantId) -> Result<Arc<TenantRoutes>, LoadError> {
         let routes = self.memory.tenant(tenant);
-        if self.has_no_replicas() {
+        if self.is_remote() {
             Box::pin(self.load_pages(&routes)).await?;
         } else if !routes.is_loaded() {
             load_once(&self.store, &routes).await?;
@@ -284,7 +271,7 @@ impl Dist {
             return;
         }
         let evicted = self.memory.evict_idle();
-        if self.has_no_replicas() {
+        if self.is_remote() {
             evicted.iter().for_each(|routes| self.unwatch(routes));
         }
         if !evicted.is_empty() {
@@ -292,6 +279,11 @@ impl Dist {
             let freeing = self.store.run_blocking(move || drop(evicted));
             freeing.await.unwrap_or_default();
         }
+    }
+
+    /// See [`Store::ready_groups`].
+    pub fn ready_groups(&self, layout: &Layout) -> PlacementGroups {
+        self.store.ready_groups(layout)
     }
 
     /// See [`Store::payers`].

@@ -12,7 +12,7 @@
 //! - [`Tries::publish`] runs when readers can see the rows, and before commands are answered. So
 //!   whoever gets an answer finds the route in every later snapshot.
 //! - Reading one tenant delays no other tenant: each has its own lock.
-//! - A node without a replica gets rows and changes at different times. `pages` has the rules for that.
+//! - A node of a cluster gets rows and changes at different times. `pages` has the rules for that.
 
 mod pages;
 

@@ -66,8 +66,8 @@ pub(crate) struct Machine {
     logs_due: Arc<DueTenants>,
     /// Set when a full scan of the rows is needed.
     full_scan_due: Arc<AtomicBool>,
-    /// The readers of partitions are woken by notices, so commits must not wake them too.
-    are_partitions_remote: bool,
+    /// Then readers are woken by notices, so commits must not wake them too.
+    is_in_cluster: bool,
     asserts_invariants: bool,
     incidents: Arc<Incidents>,
     returns: Arc<Returns>,
@@ -135,7 +135,7 @@ impl Machine {
             ended,
             logs_due,
             full_scan_due,
-            are_partitions_remote: false,
+            is_in_cluster: false,
             asserts_invariants: false,
             incidents: Arc::default(),
             returns: Arc::default(),
@@ -143,8 +143,8 @@ impl Machine {
         }
     }
 
-    pub(crate) const fn with_remote_partitions(mut self, are_remote: bool) -> Self {
-        self.are_partitions_remote = are_remote;
+    pub(crate) const fn in_cluster(mut self, are_remote: bool) -> Self {
+        self.is_in_cluster = are_remote;
         self
     }
 
@@ -236,10 +236,8 @@ impl StateMachine for Machine {
         if pending.is_loaded {
             self.full_scan_due.store(true, Ordering::Release);
         }
-        if !pending.queue_changes.is_empty() {
+        if !self.is_in_cluster && !pending.queue_changes.is_empty() {
             let changes = pending.queue_changes.into_iter();
-            let changes =
-                changes.filter(|(id, _)| !(self.are_partitions_remote && id.is_partition()));
             let changes = changes.flat_map(|(tenant, changes)| {
                 changes.into_iter().map(move |change| (tenant, change))
             });

@@ -1,4 +1,4 @@
-//! What a commit tells the nodes that have no replica.
+//! What a commit tells the nodes of a cluster.
 //!
 //! ```text
 //! notice       = kind · tenant (16) · name of the queue, or client identifier · rest
@@ -87,9 +87,6 @@ pub(crate) fn leave_notices(
         query::registration(rows, tenant, client).map(|row| row.map(|row| row.owner))
     };
     for (tenant, client) in registered {
-        if !notices.is_watched(*tenant) {
-            continue;
-        }
         let notice = encode_registration(*tenant, client, owner(*tenant, client)?);
         let watched = [Clients::All, Clients::One(client.clone())];
         let subjects = watched.map(|clients| registration_subject(*tenant, &clients));
@@ -97,18 +94,13 @@ pub(crate) fn leave_notices(
     }
     let (mut shared_queues, mut budgets) = (BTreeSet::new(), BodyBudgets::default());
     for (tenant, changes) in queue_changes {
-        if !notices.is_watched(*tenant) {
-            continue;
-        }
         for change in changes {
             if is_shared_queue_name(&change.name) {
                 if shared_queues.insert((tenant, &change.name)) {
                     let subject = shared_queue_subject(*tenant, &change.name);
                     notices.add_about(&[subject], encode_change(*tenant, &change.name, None));
                 }
-            } else if let Some(NodeSession { node, .. }) = owner(*tenant, &change.name)?
-                && notices.is_watcher(node, *tenant)
-            {
+            } else if let Some(NodeSession { node, .. }) = owner(*tenant, &change.name)? {
                 let appended = change.appended.as_ref();
                 let appended = appended.filter(|message| budgets.take(*tenant, message));
                 notices.add_for(node, encode_change(*tenant, &change.name, appended));

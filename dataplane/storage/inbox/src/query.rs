@@ -78,14 +78,6 @@ pub(crate) fn expiry_clock(
     Ok(row.map(|row| row.expiry_clock))
 }
 
-/// The last number that the tenant has given to a session, a will or a registration.
-pub(crate) fn last_number(rows: &dyn Rows, tenant: TenantId) -> Result<u64, RowError> {
-    match rows.get(&Row::Tenant.key(tenant))? {
-        None => Ok(0),
-        Some(value) => Ok(decoded(TenantRow::decode(&value), "tenant")?.last_incarnation),
-    }
-}
-
 /// What a tenant has.
 pub(crate) fn figures(rows: &dyn Rows, tenant: TenantId) -> Result<TenantFigures, RowError> {
     let Some(value) = rows.get(&Row::Tenant.key(tenant))? else {

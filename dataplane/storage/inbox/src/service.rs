@@ -40,9 +40,7 @@ use tessera_shard::{
 };
 use tessera_store_base::fences::Fences;
 use tessera_store_base::payloads::Payloads;
-use tessera_store_base::{
-    DueTenants, NodeSession, PartitionFigures, RecentRows, SessionIncarnation,
-};
+use tessera_store_base::{DueTenants, PartitionFigures, RecentRows, SessionIncarnation};
 use tessera_tenancy::{ClusterLevel, PrincipalId, TenantId};
 use tokio::sync::watch;
 
@@ -173,10 +171,7 @@ impl Inbox {
     ) -> Self {
         // Clients that were online when the last process ended are offline now.
         memory.full_scan_due.store(true, Ordering::Release);
-        store.watch_with(Arc::new(NoticeHandler::new(
-            &memory,
-            store.has_no_replicas(),
-        )));
+        store.watch_with(Arc::new(NoticeHandler::new(&memory)));
         let inner = Inner {
             payloads: Payloads::new(engine, store.clone(), PUT_PART_PREFIX),
             fences: Fences::new(store.clone()),
@@ -263,11 +258,6 @@ impl Inbox {
         self.inner.store.has(tenant)
     }
 
-    /// See [`Store::lacks`](tessera_shard::Store::lacks).
-    pub fn lacks(&self, tenant: TenantId) -> bool {
-        self.inner.store.lacks(tenant)
-    }
-
     /// See [`Store::ready_groups`].
     pub fn ready_groups(&self, layout: &Layout) -> PlacementGroups {
         self.inner.store.ready_groups(layout)
@@ -310,11 +300,6 @@ impl Inbox {
             .allows(ClusterLevel::KEEPS_ACKNOWLEDGED)
     }
 
-    /// See [`Store::expect_spread_tenants`].
-    pub fn expect_spread_tenants(&self) {
-        self.inner.store.expect_spread_tenants();
-    }
-
     /// The fences of this store.
     pub fn fences(&self) -> &Fences {
         &self.inner.fences
@@ -349,22 +334,6 @@ impl Inbox {
     pub async fn split_before(&self, tenant: TenantId) -> Result<ShardId, ChangeError> {
         let shard = self.shard(tenant);
         shard.split(tenant.as_bytes()).await
-    }
-
-    /// The node that has the connection of a client, as far as this node's replica knows. Without one, use a
-    /// [`locator`](Self::locator). `None`: the client is not connected, or there is only one node.
-    pub fn owner_node(
-        &self,
-        tenant: TenantId,
-        client: &ClientId,
-    ) -> Result<Option<NodeSession>, ReadError> {
-        if self.inner.nodes.is_none() {
-            return Ok(None);
-        }
-        let client = client.as_bytes();
-        let tenant = tenant.partition_of(client);
-        let row = self.read(tenant, |rows| query::registration(rows, tenant, client))?;
-        Ok(row.map(|row| row.owner))
     }
 
     /// Who owns a stored session, as far as this node knows. `None`: it does not know the session.
@@ -582,7 +551,7 @@ impl Memory {
     fn maker(
         &self,
         engine: &Engine,
-        are_partitions_remote: bool,
+        is_in_cluster: bool,
     ) -> impl Fn(ShardId) -> Machine + Send + Sync + use<> {
         let (owners, shared_members) = (Arc::clone(&self.owners), Arc::clone(&self.shared_members));
         let dues = [&self.due, &self.wills_due, &self.ended, &self.logs_due].map(Arc::clone);
@@ -597,7 +566,7 @@ impl Memory {
                 dues.clone(),
                 Arc::clone(&full_scan_due),
             )
-            .with_remote_partitions(are_partitions_remote)
+            .in_cluster(is_in_cluster)
             .asserting_invariants(asserts_invariants)
             .reporting_to(Arc::clone(&incidents))
             .counting_in(Arc::clone(&returns))

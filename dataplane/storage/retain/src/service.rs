@@ -21,7 +21,6 @@ use tessera_store_base::{
     DueTenants, ExpiryRound, PartitionFigures, by_partition, try_each_finished,
 };
 use tessera_tenancy::{ClusterLevel, PrincipalId, TenantId};
-use tokio::sync::watch;
 
 use crate::apply::Machine;
 use crate::body::{DAMAGED, decode_value, encode_body, encode_large_body, large_payload_in};
@@ -64,16 +63,6 @@ impl Retain {
         Ok(Self::new(engine, store.await?, due))
     }
 
-    /// Opens the store on a node that never has a replica of it. Background work is left to the others.
-    pub async fn open_remote(
-        engine: &Engine,
-        layout: watch::Receiver<Arc<Layout>>,
-    ) -> Result<Self, OpenError> {
-        let due = Arc::new(DueTenants::default());
-        let store = engine.open_remote_store(StoreKind::Retain, maker(engine, &due), layout, None);
-        Ok(Self::new(engine, store.await?, due))
-    }
-
     fn new(engine: &Engine, store: Store<Machine>, due: Arc<DueTenants>) -> Self {
         Self {
             payloads: Arc::new(Payloads::new(engine, store.clone(), PUT_PART_PREFIX)),
@@ -96,19 +85,19 @@ impl Retain {
         self.store.has(tenant)
     }
 
-    /// See [`Store::lacks`](tessera_shard::Store::lacks).
-    pub fn lacks(&self, tenant: TenantId) -> bool {
-        self.store.lacks(tenant)
-    }
-
-    /// Whether this node never has a replica of the store.
+    /// See [`Store::has_no_replicas`].
     pub fn has_no_replicas(&self) -> bool {
         self.store.has_no_replicas()
     }
 
-    /// Whether this node reads the tenant's messages with queries.
-    pub fn is_remote(&self, tenant: TenantId) -> bool {
-        tenant.partitions().any(|id| self.store.is_remote(id))
+    /// See [`Store::is_remote`].
+    pub fn is_remote(&self) -> bool {
+        self.store.is_remote()
+    }
+
+    /// Whether [`figures`](Self::figures) come from a copy, which may be old.
+    pub fn has_copied_figures(&self, tenant: TenantId) -> bool {
+        tenant.is_spread() || !self.store.has_recent_replica(tenant)
     }
 
     /// Whether this node can queue more messages of the tenant without the risk that they are refused.
@@ -382,7 +371,7 @@ impl Retain {
         if tenant.is_spread() {
             return self.search_partitions(tenant, &query).await;
         }
-        if self.store.is_remote(tenant) {
+        if self.store.is_remote() {
             let encoded = Lookup::Matches(query.clone()).encode();
             let rows = self.store.extract(tenant, Freshness::Seen, encoded).await?;
             return Ok(query.run(&rows, tenant)?);

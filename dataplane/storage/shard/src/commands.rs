@@ -8,7 +8,6 @@ pub(crate) mod batch;
 pub(crate) mod dedupe;
 pub(crate) mod failing;
 pub(crate) mod fair;
-pub(crate) mod pace;
 pub(crate) mod payers;
 pub(crate) mod proposal;
 pub(crate) mod rerouting;

@@ -32,14 +32,12 @@ use crate::figures::{Figures, StoreFigures};
 use crate::layout::{Layout, Reassignments};
 use crate::log::{LogOptions, NodeLog};
 use crate::machine::StateMachine;
-use crate::machine::notices::Watcher;
 use crate::network::link::{Loopback, NodeLink};
 use crate::network::slowness::keep_pinging;
 use crate::network::snapshot::TRANSFERS_MAX;
 use crate::options::EngineOptions;
 use crate::options::level::KnownLevel;
 use crate::range::{ShardId, StoreKind};
-use crate::remote::{RemoteStore, RemoteUse};
 use crate::replica::ReplicaSetup;
 use crate::replica::status::ShardStatus;
 use crate::running::open_engine::{OpenEngine, keep_measuring};
@@ -115,7 +113,7 @@ impl Engine {
             figures: Figures::default(),
             generations: Arc::new(AtomicU64::new(1)),
             is_placed: Arc::default(),
-            spread: Arc::default(),
+            layouts: Arc::default(),
             payers: Payers::default(),
             pace: Arc::default(),
         };
@@ -158,7 +156,7 @@ impl Engine {
             let alone = [self.0.setup.options.node];
             self.0.make_ranges(kind, initial_ranges, &alone).await?;
         }
-        let (open, store) = self.open_recorded(kind, make, None).await?;
+        let (open, store) = self.open_recorded(kind, make, false).await?;
         // In parallel, so that they share fsyncs.
         let replicas = open.replicas().all();
         try_join_all(replicas.iter().map(|replica| replica.lead_if_alone())).await?;
@@ -194,21 +192,24 @@ impl Engine {
     ) -> Result<Store<M>, OpenError> {
         let _opening = self.0.opening.lock().await;
         self.0.check_open(kind)?;
-        Ok(self.open_recorded(kind, make, None).await?.1)
+        Ok(self.open_recorded(kind, make, false).await?.1)
     }
 
-    /// Opens a store of a node that serves: [`open_store`](Self::open_store) if it is alone,
-    /// [`join_store`](Self::join_store) if it is one of several.
+    /// Opens a store of a node that serves: [`open_store`](Self::open_store) if it is alone. One of several
+    /// [joins](Self::join_store) it, and uses all ranges [remotely](Store::is_remote). So the store must keep all rows of a
+    /// tenant in one shard.
     pub async fn open_or_join_store<M: StateMachine>(
         &self,
         kind: StoreKind,
         initial_ranges: usize,
         make: impl Fn(ShardId) -> M + Send + Sync + 'static,
     ) -> Result<Store<M>, OpenError> {
-        match self.transport() {
-            None => self.open_store(kind, initial_ranges, make).await,
-            Some(_) => self.join_store(kind, make).await,
+        if self.transport().is_none() {
+            return self.open_store(kind, initial_ranges, make).await;
         }
+        let _opening = self.0.opening.lock().await;
+        self.0.check_open(kind)?;
+        Ok(self.open_recorded(kind, make, true).await?.1)
     }
 
     /// Whether this node has replicas of a store on its disk.
@@ -216,33 +217,11 @@ impl Engine {
         Ok(!recorded(&self.0.setup, kind)?.is_empty())
     }
 
-    /// Opens a store of which this node never has a replica. It finds the ranges on the other nodes of the `layout`.
-    /// Commands are submitted as usual, rows are read with [`Store::query`], and the `watcher` gets the notices. Only
-    /// for stores that keep all rows of a tenant in one shard.
-    pub async fn open_remote_store<M: StateMachine>(
-        &self,
-        kind: StoreKind,
-        make: impl Fn(ShardId) -> M + Send + Sync + 'static,
-        layout: watch::Receiver<Arc<Layout>>,
-        watcher: Option<Arc<dyn Watcher>>,
-    ) -> Result<Store<M>, OpenError> {
-        let _opening = self.0.opening.lock().await;
-        self.0.check_open(kind)?;
-        if self.has_ranges(kind)? {
-            return Err(OpenError::HasRanges { kind });
-        }
-        let remote = RemoteStore::open(self.0.setup.clone(), kind, RemoteUse::All(layout));
-        if let Some(watcher) = watcher {
-            remote.watch_with(watcher);
-        }
-        Ok(self.open_recorded(kind, make, Some(remote)).await?.1)
-    }
-
     async fn open_recorded<M: StateMachine>(
         &self,
         kind: StoreKind,
         make: impl Fn(ShardId) -> M + Send + Sync + 'static,
-        remote: Option<Arc<RemoteStore>>,
+        has_gateway: bool,
     ) -> Result<(Arc<OpenStore>, Store<M>), OpenError> {
         if !self.0.is_measured.swap(true, Ordering::AcqRel) {
             self.0.measure().await;
@@ -252,7 +231,7 @@ impl Engine {
         let records = recorded(&self.0.setup, kind)?;
         let machines = Machines::new();
         let make = machines.maker(make);
-        let open = OpenStore::open(self.0.setup.clone(), kind, records, make, remote).await;
+        let open = OpenStore::open(self.0.setup.clone(), kind, records, make, has_gateway).await;
         let open = open.inspect_err(|error| error.report_to(self.damage()))?;
         let store = Store::new(
             kind,
@@ -277,7 +256,7 @@ impl Engine {
     /// by [`Shard`](crate::Shard) at the same time.
     pub fn keep_placed(&self, layout: watch::Receiver<Arc<Layout>>) {
         self.0.setup.is_placed.store(true, Ordering::Relaxed);
-        self.0.setup.spread.set_layouts(layout.clone());
+        self.0.setup.layouts.get_or_init(|| layout.clone());
         let (slowness, link) = (
             Arc::downgrade(&self.0.slowness),
             Arc::clone(&self.0.setup.link),

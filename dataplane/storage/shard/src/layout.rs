@@ -1,25 +1,27 @@
 //! Which nodes should have which tenants. Every node computes the same from the same list of members.
 //!
-//! The slots are divided into equal **slices**, about one for each node. For each slice, three nodes serve its devices,
-//! and three vote in each store. With equal roles these are the same three nodes. They are in different zones, as far as
+//! The slots are divided into equal **slices**, about one for each node. For each slice, three nodes vote
+//! in each store. With equal roles these are the same three nodes. They are in different zones, as far as
 //! there are enough.
 //!
 //! A tenant with dedicated nodes is **separated** from its slice. Those nodes come first for it, and the nodes of its slice
 //! fill up to three.
 //!
-//! Nodes that serve no devices can give slots to each other, as `substitutes` describes.
+//! Nodes can give slots to each other, as `substitutes` describes.
 
 mod groups;
 mod leaders;
 mod node;
 mod ranking;
 mod reassignment;
-pub(crate) mod spread;
 mod substitutes;
 
 use std::collections::BTreeMap;
+use std::num::NonZeroU32;
+use std::sync::Arc;
 
 use tessera_tenancy::{NodeId, TenantId};
+use tokio::sync::watch;
 
 pub use self::groups::{PlacementGroup, PlacementGroups};
 pub use self::node::{NodePlacement, PlacementState, Role};
@@ -29,10 +31,13 @@ pub use self::reassignment::Reassignments;
 use self::substitutes::first_three;
 use crate::range::slots::{SLOTS, Slot, Slots};
 
+/// The present layout of the cluster.
+pub(crate) type Layouts = watch::Receiver<Arc<Layout>>;
+
 /// For each role, all nodes that take it, the most wanted first.
 type Rankings = [Vec<NodeId>; Role::ALL.len()];
 
-/// Says for each group which nodes serve its devices, and which have its replicas. It is computed from the list of
+/// Says for each group which nodes have its replicas. It is computed from the list of
 /// members.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Layout {
@@ -121,11 +126,11 @@ impl Layout {
         PlacementGroups { slots, separated }
     }
 
-    /// Whether a node is ready for all groups that it should have.
+    /// Whether a node is ready for all groups that it should have. One without a disk has to be for all.
     pub fn is_ready(&self, placement: &NodePlacement) -> bool {
-        let mut wanted = self
-            .groups()
-            .filter(|group| self.should_have(placement, *group));
+        let is_wanted =
+            |group: &_| placement.is_active_ephemeral() || self.should_have(placement, *group);
+        let mut wanted = self.groups().filter(is_wanted);
         wanted.all(|group| placement.is_reachable && placement.ready.contains(group))
     }
 
@@ -140,12 +145,26 @@ impl Layout {
         placements.filter(|one| one.is_permanent_member())
     }
 
-    /// Whether no permanent member that answers has a replica of the tenant. That is never so for a spread one.
-    pub fn is_out_of_reach(&self, tenant: TenantId) -> bool {
-        let group = self.group_of(tenant);
-        let has_it =
-            |one: &NodePlacement| one.is_reachable && (one.ready | one.in_use).contains(group);
-        !tenant.is_spread() && !self.permanent_members().any(has_it)
+    /// Whether no member that answers is ready for a group, as when its ranges have no quorum.
+    pub fn is_out_of_reach(&self, group: impl Into<PlacementGroup>) -> bool {
+        let group = group.into();
+        !self
+            .permanent_members()
+            .any(|one| one.is_reachable && one.ready.contains(group))
+    }
+
+    /// How many nodes that answer serve devices. They share the rates of each tenant.
+    pub fn count_device_nodes(&self) -> NonZeroU32 {
+        let serves = |one: &&NodePlacement| {
+            one.is_reachable
+                && one.state == PlacementState::Active
+                && one.roles.contains(&Role::Devices)
+        };
+        let count = u32::try_from(self.placements.iter().filter(serves).count());
+        count
+            .ok()
+            .and_then(NonZeroU32::new)
+            .unwrap_or(NonZeroU32::MIN)
     }
 
     /// One node of the cluster.
@@ -155,57 +174,15 @@ impl Layout {
             .find(|placement| placement.node == node)
     }
 
-    /// The nodes that serve the devices of a group now: those that should, as far as they are ready. Until one of them is,
-    /// the nodes that did it before go on.
-    pub fn servers(&self, group: impl Into<PlacementGroup>) -> Vec<NodeId> {
-        let group = group.into();
-        let able = self.placements.iter().filter(|placement| {
-            placement.state != PlacementState::Removed
-                && placement.is_reachable
-                && placement.roles.contains(&Role::Devices)
-                && placement.ready.contains(group)
-        });
-        let wanted = self.wanted_servers(group);
-        let (wanted, former): (Vec<_>, _) = able
-            .map(|placement| placement.node)
-            .partition(|node| wanted.contains(node));
-        if wanted.is_empty() { former } else { wanted }
-    }
-
-    /// Whether a node takes new connections of the tenants in a group, as long as its ports are open.
-    pub fn serves(&self, node: NodeId, group: impl Into<PlacementGroup>) -> bool {
-        let group = group.into();
-        // A node that leaves keeps its devices while its ports are open. They might only come back to it.
-        let serves_all_it_can = |own: &NodePlacement| {
-            (own.state == PlacementState::Leaving || own.is_active_ephemeral())
-                && own.ready.contains(group)
-        };
-        self.placement(node).is_some_and(serves_all_it_can) || self.servers(group).contains(&node)
-    }
-
-    /// Whether a node takes the connections of spread tenants, once it has their routes.
-    pub fn serves_spread_tenants(&self, node: NodeId) -> bool {
-        self.placement(node).is_some_and(|own| {
-            own.state != PlacementState::Removed
-                && own.roles.contains(&Role::Devices)
-                && own.dedicated_to.is_none()
-        })
-    }
-
-    /// The nodes that should serve the devices of a group, besides the ephemeral ones.
-    pub fn wanted_servers(&self, group: impl Into<PlacementGroup>) -> &[NodeId] {
-        self.chosen(Role::Devices, group.into())
-    }
-
     /// Whether a node should have the replicas of a group. One role is enough for those of all stores that it
-    /// [keeps](NodePlacement::keeps): the leader of sessions needs routes and retained messages to publish wills.
+    /// [keeps](NodePlacement::keeps): so one node can back up, bill and list all that a tenant has stored.
     pub fn should_have(&self, placement: &NodePlacement, group: impl Into<PlacementGroup>) -> bool {
         let group = group.into();
         let is_chosen = |role: &Role| self.chosen(*role, group).contains(&placement.node);
         // A dedicated node beyond the first three is a spare.
         let is_dedicated = placement.state == PlacementState::Active
             && placement.dedicated_to.map(PlacementGroup::Separated) == Some(group);
-        placement.is_active_ephemeral() || is_dedicated || Role::ALL.iter().any(is_chosen)
+        is_dedicated || Role::STORES.iter().any(is_chosen)
     }
 
     /// Whether both want every slot on the same nodes.
@@ -287,6 +264,14 @@ mod tests {
         Layout::new(placements.collect())
     }
 
+    fn holders(layout: &Layout, group: impl Into<PlacementGroup> + Copy) -> Vec<NodeId> {
+        let placements = layout.placements().iter();
+        placements
+            .filter(|one| layout.should_have(one, group))
+            .map(|one| one.node)
+            .collect()
+    }
+
     fn slots_of(layout: &Layout, placement: &NodePlacement) -> Slots {
         Slot::all()
             .filter(|slot| layout.should_have(placement, *slot))
@@ -302,7 +287,7 @@ mod tests {
         ) {
             let layout = sliced(nodes.iter().copied());
             for slot in Slot::all() {
-                prop_assert_eq!(layout.servers(slot).len(), NODES_PER_SLICE);
+                prop_assert_eq!(holders(&layout, slot).len(), NODES_PER_SLICE);
             }
             let share = SLOTS * NODES_PER_SLICE / nodes.len();
             for placement in layout.placements() {
@@ -331,14 +316,12 @@ mod tests {
                 .cloned()
                 .chain((11..11 + own).map(dedicated));
             let layout = Layout::new(placements.collect());
-            let servers = layout.servers(layout.group_of(tenant));
-            let of_own = servers.iter().filter(|node| node.0 > 10).count();
-            assert_eq!((servers.len(), of_own as u64), (3, own.min(3)));
-            assert!(Slot::all().all(|slot| layout.servers(slot) == before.servers(slot)));
+            let voters = layout.chosen(Role::Inbox, layout.group_of(tenant));
+            let of_own = voters.iter().filter(|node| node.0 > 10).count();
+            assert_eq!((voters.len(), of_own as u64), (3, own.min(3)));
+            assert!(Slot::all().all(|slot| holders(&layout, slot) == holders(&before, slot)));
             assert_eq!(slots_of(&layout, &dedicated(11)), Slots::NONE);
-            assert!(
-                layout.is_ready(&dedicated(10 + own)) && !layout.serves_spread_tenants(NodeId(11))
-            );
+            assert!(layout.is_ready(&dedicated(10 + own)));
         }
     }
 
@@ -355,36 +338,13 @@ mod tests {
     }
 
     #[test]
-    fn the_former_nodes_serve_a_slot_until_a_wanted_one_is_ready() {
-        let (mut layout, slot) = (sliced(1..=4), Slot(0));
-        let wanted = layout.servers(slot);
-        for placement in layout
-            .placements
-            .iter_mut()
-            .filter(|placement| wanted.contains(&placement.node))
-        {
-            placement.ready = PlacementGroups::NONE;
+    fn a_slot_is_out_of_reach_when_no_node_that_answers_is_ready_for_it() {
+        let mut layout = sliced(1..=4);
+        for one in &mut layout.placements[1..] {
+            one.ready = PlacementGroups::NONE;
         }
-        let former = (1..=4).map(NodeId).filter(|node| !wanted.contains(node));
-        assert_eq!(layout.servers(slot), former.collect::<Vec<_>>());
-    }
-
-    #[test]
-    fn a_tenant_is_out_of_reach_when_its_three_nodes_are_down() {
-        let (mut layout, tenant) = (sliced(1..=7), TenantId::from_bytes([7; 16]));
-        let servers = layout.wanted_servers(Slot::of(tenant)).to_vec();
-        for one in &mut layout.placements {
-            one.ready = match servers.contains(&one.node) {
-                true => PlacementGroups::ALL,
-                false => PlacementGroups::NONE,
-            };
-            one.in_use = one.ready;
-        }
-        for node in servers {
-            assert!(!layout.is_out_of_reach(tenant));
-            let server = layout.placements.iter_mut().find(|one| one.node == node);
-            server.unwrap().is_reachable = false;
-        }
-        assert!(layout.is_out_of_reach(tenant));
+        assert!(!layout.is_out_of_reach(Slot(7)));
+        layout.placements[0].is_reachable = false;
+        assert!(layout.is_out_of_reach(Slot(7)));
     }
 }

@@ -31,7 +31,7 @@
 //! - `replica`, `raft`: one group on this node, with its members, splits and [`Lag`]. `running`: all groups and stores.
 //! - `transport`, `wire`, `network`: what carries requests between nodes, their format, and their senders.
 //!   Followers that are not among the [`WaitingNodes`] get several commits in one request.
-//! - `remote`: using a store without a replica ([`Engine::open_remote_store`]).
+//! - `remote`: how the nodes of a cluster use a store, with or without a replica ([`Store::is_remote`]).
 //! - `layout`: which nodes have replicas, vote and lead. `background` moves ranges there, and looks for damage.
 //! - `runtime`: threads, random numbers, and long reads in small steps ([`Walks`]). With an [`Environment`], a simulation
 //!   makes every run repeatable from a seed.

@@ -146,12 +146,6 @@ pub trait StateMachine: Send + Sync + 'static {
     /// replaced its rows. They fail before that, also during [`opened`](Self::opened). So this is the time to wake readers.
     fn became_readable(&self) {}
 
-    /// This node has given up its replica, which had the keys `start..end`. It may get them again later, with a new
-    /// state machine.
-    fn removed(&self, start: &[u8], end: Option<&[u8]>) {
-        let _ = (start, end);
-    }
-
     /// If the range is split because of its size, it is split directly before a key that this
     /// function returned. For a given `key` it returns the last such place at or before it. By
     /// default that is the first key of the tenant, so that a tenant's rows stay in one shard.

@@ -73,7 +73,7 @@ pub struct EngineOptions {
     /// size. Each replica needs half a mebibyte of memory and some CPU time even when it is idle.
     /// Default: 128.
     pub ranges_max: usize,
-    /// Bytes of the notices that a replica keeps for nodes without one. A node that is further behind reads again what they
+    /// Bytes of the notices that a replica keeps in a cluster. A node that is further behind reads again what they
     /// would have told it. Default: 8 mebibytes.
     pub notice_bytes_max: usize,
     /// When slots move by load and size.

@@ -17,6 +17,7 @@ mod destination;
 mod forming;
 mod in_flight;
 mod linger;
+pub(crate) mod pace;
 mod run;
 mod window;
 mod write;
@@ -34,7 +35,6 @@ use tokio::time::Instant;
 use crate::commands::batch::{COMMAND_OVERHEAD, ProposerId};
 use crate::commands::dedupe::ANSWERS_KEPT;
 use crate::commands::fair::FairQueue;
-use crate::commands::pace::Pace;
 use crate::commands::payers::Payers;
 use crate::commands::proposal::{Proposal, Responder};
 use crate::commands::rerouting::Rerouting;
@@ -53,6 +53,7 @@ use crate::proposer::deferred::DeferredSubmit;
 use crate::proposer::destination::Destination;
 use crate::proposer::in_flight::{BatchInFlight, BatchesInFlight};
 use crate::proposer::linger::Linger;
+use crate::proposer::pace::Pace;
 use crate::proposer::window::Window;
 use crate::raft::Raft;
 use crate::state::Extent;
@@ -182,9 +183,25 @@ impl Proposer {
         Self::new(setup, destination, wake)
     }
 
-    /// The proposer for a range of which this node has no replica.
-    pub(crate) fn of_remote(setup: ProposerSetup<'_>, range: Arc<RemoteRange>) -> Self {
-        Self::new(setup, Destination::Remote(range), Arc::default())
+    /// The proposer of a gateway.
+    pub(crate) fn of_remote(
+        setup: ProposerSetup<'_>,
+        range: Arc<RemoteRange>,
+        gauge: SharedDiskGauge,
+    ) -> Self {
+        let wake = Arc::new(Notify::new());
+        let destination = Destination::Remote {
+            range,
+            raft: Mutex::default(),
+            written: Arc::new(WrittenBatches::new(setup.id, Arc::clone(&wake))),
+            gauge,
+        };
+        Self::new(setup, destination, wake)
+    }
+
+    /// While this replica leads, a gateway gives it the batches directly, and need not await each answer.
+    pub(crate) fn set_own_replica(&self, replica: Option<(&Raft, &GroupLog)>) {
+        self.destination.set_own_replica(replica);
     }
 
     fn new(setup: ProposerSetup<'_>, destination: Destination, wake: Arc<Notify>) -> Self {

@@ -24,8 +24,6 @@ pub enum StoreKind {
 impl StoreKind {
     /// All stores.
     pub const ALL: [Self; 3] = [Self::Dist, Self::Inbox, Self::Retain];
-    /// The stores that a permanent node can use without a replica. An ephemeral node uses all in that way.
-    pub const OPTIONAL: [Self; 2] = [Self::Inbox, Self::Retain];
     /// The number of stores.
     pub(crate) const COUNT: usize = Self::ALL.len();
 

@@ -1,6 +1,5 @@
-//! A store as a node uses it without replicas: it proposes, queries and watches instead. An ephemeral node does so for all
-//! tenants. Every node does so for spread tenants, even where it has a replica, so that no command or read depends on where
-//! replicas are at the moment.
+//! The **gateway**: a store as the nodes of a cluster use it. They propose, query and watch, even where they have a replica.
+//! So no command or read depends on where replicas are at the moment, and every node can serve every tenant.
 //!
 //! - `map` knows which ranges there are and who leads them. Each has a proposer of the same kind as that of a replica, so
 //!   commands are applied once and in order, also when a range is split or gets another leader.
@@ -17,7 +16,7 @@ mod query;
 mod watch;
 mod watch_positions;
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
 use std::sync::atomic::AtomicU64;
 use std::sync::{Arc, OnceLock, Weak};
@@ -27,11 +26,9 @@ use tessera_tenancy::{NodeId, TenantId};
 use tokio::sync::Semaphore;
 use tokio::task::JoinSet;
 
-use crate::commands::dedupe::second_sender;
 use crate::commands::rerouting::Rerouting;
 use crate::disk::space::DiskState;
 use crate::error::ProposeError;
-use crate::layout::spread::Layouts;
 use crate::machine::interests::Interests;
 use crate::machine::notices::Watcher;
 use crate::network::remote_range::{RemoteRange, StoreLink};
@@ -45,13 +42,6 @@ use own_replicas::OwnReplicas;
 use watch::Watch;
 use watch_positions::WatchPositions;
 
-/// For which tenants a node uses a store without replicas.
-#[derive(Debug)]
-pub(crate) enum RemoteUse {
-    All(Layouts),
-    SpreadTenants,
-}
-
 /// All ranges of one store.
 pub(crate) struct RemoteStore {
     setup: ReplicaSetup,
@@ -61,8 +51,8 @@ pub(crate) struct RemoteStore {
     pub(crate) watch_positions: Arc<WatchPositions>,
     pub(crate) interests: Arc<Interests>,
     pub(crate) own_replicas: Arc<OwnReplicas>,
-    /// The name under which groups remember the batches of these proposers.
-    sender: NodeId,
+    /// The voters of this node's replicas. Without a layout, they are the nodes that it knows.
+    own_voters: Mutex<BTreeSet<NodeId>>,
     /// In the order of their first keys. Ranges never end, so none is removed.
     ranges: RwLock<Vec<UsedRange>>,
     /// Increased when the keys of a range have changed, before `ranges` is unlocked.
@@ -91,19 +81,15 @@ impl fmt::Debug for RemoteStore {
 }
 
 impl RemoteStore {
-    /// Begins to ask the nodes of the layout for their ranges, as soon as these are needed.
-    pub(crate) fn open(setup: ReplicaSetup, kind: StoreKind, used_for: RemoteUse) -> Arc<Self> {
+    /// Begins to ask the nodes of the layout for their ranges.
+    pub(crate) fn open(setup: ReplicaSetup, kind: StoreKind) -> Arc<Self> {
         let link = StoreLink {
             node_link: Arc::clone(&setup.link),
             kind,
             map_outdated: Arc::default(),
         };
-        let spread = Arc::clone(&setup.spread);
         let store = Arc::new(Self {
-            sender: match used_for {
-                RemoteUse::All(_) => setup.options.node,
-                RemoteUse::SpreadTenants => second_sender(setup.options.node),
-            },
+            own_voters: Mutex::default(),
             setup,
             link: link.clone(),
             rerouting: Arc::default(),
@@ -117,14 +103,7 @@ impl RemoteStore {
             query_permits: Mutex::default(),
             tasks: Mutex::new(Some(JoinSet::new())),
         });
-        let weak = Arc::downgrade(&store);
-        store.spawn(async move {
-            let layouts = match used_for {
-                RemoteUse::All(layouts) => layouts,
-                RemoteUse::SpreadTenants => spread.until_needed().await,
-            };
-            map::keep_current(weak, link, layouts).await;
-        });
+        store.spawn(map::keep_current(Arc::downgrade(&store), link));
         store
     }
 
@@ -190,12 +169,15 @@ impl RemoteStore {
     fn start_range(&self, shard: ShardId) -> UsedRange {
         let range = Arc::new(RemoteRange::new(self.link.clone(), shard));
         let rerouting = Arc::clone(&self.rerouting);
-        let mut setup = self.setup.next_proposer(self.link.kind, rerouting);
-        setup.id.node = self.sender;
-        let proposer = Arc::new(Proposer::of_remote(setup, Arc::clone(&range)));
-        self.spawn(
-            Arc::clone(&proposer).run(ProposerContext::without_replica(&self.setup.options)),
-        );
+        let setup = self
+            .setup
+            .next_proposer(self.link.kind, rerouting, self.setup.options.node);
+        let proposer = Arc::new(Proposer::of_remote(
+            setup,
+            Arc::clone(&range),
+            Arc::clone(&self.setup.gauge),
+        ));
+        self.spawn(Arc::clone(&proposer).run(ProposerContext::new(&self.setup.options)));
         self.start_watch(&range);
         UsedRange { range, proposer }
     }

@@ -10,8 +10,8 @@ pub(crate) mod status;
 mod succession;
 
 use std::collections::BTreeMap;
-use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
+use std::sync::{Arc, OnceLock};
 use std::time::Duration;
 
 use openraft::error::{InitializeError, LinearizableReadError, RaftError};
@@ -24,7 +24,6 @@ use tokio::time::Instant;
 
 use self::lag::LagTracker;
 use crate::commands::batch::{EncodedBatch, ProposerId};
-use crate::commands::pace::Pace;
 use crate::commands::payers::Payers;
 use crate::commands::rerouting::Rerouting;
 use crate::disk::Storage;
@@ -32,13 +31,14 @@ use crate::disk::space::SharedDiskGauge;
 use crate::error::fence::Fence;
 use crate::error::{OpenError, ReadError, RowError};
 use crate::figures::Figures;
-use crate::layout::spread::SpreadTenants;
+use crate::layout::Layouts;
 use crate::log::raft_types::Types;
 use crate::log::{GroupLog, LogHandle, NodeLog, read_removal};
 use crate::machine::{Rows, StateMachine};
 use crate::network::link::{CallError, GroupLink, NodeLink};
 use crate::network::snapshot::Receiver;
 use crate::options::{EngineOptions, RaftTiming};
+use crate::proposer::pace::Pace;
 use crate::proposer::{Proposer, ProposerSetup};
 use crate::raft::{Inner, Raft};
 use crate::range::{RangeRecord, ShardId, StoreKind};
@@ -64,7 +64,8 @@ pub(crate) struct ReplicaSetup {
     pub(crate) generations: Arc<AtomicU64>,
     /// The engine changes the members of groups by itself.
     pub(crate) is_placed: Arc<AtomicBool>,
-    pub(crate) spread: Arc<SpreadTenants>,
+    /// Set when the node has begun to follow the members of its cluster.
+    pub(crate) layouts: Arc<OnceLock<Layouts>>,
     pub(crate) payers: Payers,
     pub(crate) pace: Arc<Pace>,
 }
@@ -80,9 +81,10 @@ impl ReplicaSetup {
         &self,
         kind: StoreKind,
         rerouting: Arc<Rerouting>,
+        sender: NodeId,
     ) -> ProposerSetup<'_> {
         let id = ProposerId {
-            node: self.options.node,
+            node: sender,
             incarnation: self.options.incarnation,
             generation: self.generations.fetch_add(1, Ordering::Relaxed),
         };
@@ -133,12 +135,15 @@ impl Replica {
         stripe: Stripe,
         record: &RangeRecord,
         machine: Arc<dyn StateMachine>,
-        rerouting: Arc<Rerouting>,
+        (rerouting, sender): (Arc<Rerouting>, NodeId),
     ) -> Result<Self, OpenError> {
         let options = &setup.options;
         let shard = record.shard;
         let state = load_state(setup, stripe, Extent::from_record(record), machine).await?;
         check_log_reaches_state(&state, shard)?;
+        if options.transport.is_some() {
+            state.group.notices.keep(options.notice_bytes_max);
+        }
         let link = GroupLink {
             node_link: Arc::clone(&setup.link),
             kind,
@@ -154,7 +159,7 @@ impl Replica {
             .map_err(|error| raft_error(shard, &error))?;
         let raft = Raft::new(raft);
         let proposer = Proposer::of_replica(
-            setup.next_proposer(kind, rerouting),
+            setup.next_proposer(kind, rerouting, sender),
             (raft.clone(), link.clone()),
             &state.log,
             Arc::clone(&setup.gauge),

@@ -26,6 +26,7 @@ use crate::proposer::Proposer;
 use crate::range::{KeyRange, ShardId, StoreKind};
 use crate::remote::RemoteStore;
 use crate::replica::Replica;
+use crate::replica::status::RangeStatus;
 use crate::running::open_engine::OpenEngine;
 use crate::running::open_store::MakeMachine;
 use crate::running::replicas::Replicas;
@@ -38,7 +39,7 @@ use crate::state::Extent;
 
 pub use read::SteppedRead;
 
-/// One store on this node: its replicas, and the ranges of other nodes for what is [remote](Self::is_remote). Cheap to clone.
+/// One store on this node: its replicas, and in a cluster the way to [all ranges](Self::is_remote). Cheap to clone.
 /// Keeps its engine open.
 pub struct Store<M>(Arc<Inner<M>>);
 
@@ -109,18 +110,25 @@ impl<M: StateMachine> Store<M> {
     ///
     /// # Panics
     /// If [`shards`](Self::shards) has never returned a shard.
+    #[expect(
+        clippy::expect_used,
+        reason = "callers know that this node has had a replica"
+    )]
     pub fn shard_for(&self, tenant: TenantId, key_rest: &[u8]) -> Shard<M> {
+        self.any_shard_for(tenant, key_rest)
+            .expect("this node has had a replica of the store")
+    }
+
+    /// The same. `None`: this node has never had a replica.
+    fn any_shard_for(&self, tenant: TenantId, key_rest: &[u8]) -> Option<Shard<M>> {
         let routes = self.routes();
         let tenant = tenant.as_bytes().as_slice();
-        let begins_at_or_before =
-            |route: &Route<M>| is_at_or_before(route.range.start(), tenant, key_rest);
-        let after = routes.partition_point(begins_at_or_before);
-        if routes.is_empty()
-            && let Some(removed) = &self.0.routes.read().any
-        {
-            return removed.clone();
+        let after =
+            routes.partition_point(|route| is_at_or_before(route.range.start(), tenant, key_rest));
+        match routes.get(after.saturating_sub(1)) {
+            Some(route) => Some(route.shard.clone()),
+            None => self.0.routes.read().any.clone(),
         }
-        routes[after.saturating_sub(1)].shard.clone()
     }
 
     /// The shard that has the key `tenant · key_rest`, if it has a replica on this node.
@@ -144,32 +152,26 @@ impl<M: StateMachine> Store<M> {
         self.find_shard(tenant, &[]).is_some()
     }
 
-    /// Whether this node keeps replicas of the store, but not that of the tenant.
-    pub fn lacks(&self, tenant: TenantId) -> bool {
-        !self.has_no_replicas() && !self.has(tenant)
-    }
-
     /// Which store it is.
     pub fn kind(&self) -> StoreKind {
         self.0.kind
     }
 
-    /// Whether the store was opened with [`Engine::open_remote_store`](crate::Engine::open_remote_store). Then it never has
-    /// shards here.
+    /// Whether this node has no replica of the store at the moment.
     pub fn has_no_replicas(&self) -> bool {
-        self.0.replicas.remote().is_some()
+        self.0.replicas.count() == 0
     }
 
-    /// Whether this node reads a tenant or a partition with queries, and learns of its commits by notices. In a cluster
-    /// it does so for all partitions.
+    /// Whether this node reads with queries, and learns of commits by notices. Every node of a cluster does so for all tenants,
+    /// also where its own replica can answer.
     #[inline]
-    pub fn is_remote(&self, tenant: TenantId) -> bool {
-        self.remote_for(tenant).is_some()
+    pub fn is_remote(&self) -> bool {
+        self.0.replicas.gateway().is_some()
     }
 
-    /// Gives the notices about what is [remote](Self::is_remote) to the watcher. It may get others too. The first call counts.
+    /// Gives the notices of a [remote](Self::is_remote) store to the watcher. The first call counts.
     pub fn watch_with(&self, watcher: Arc<dyn Watcher>) {
-        if let Some(remote) = self.0.replicas.for_spread().remote() {
+        if let Some(remote) = self.remote() {
             remote.watch_with(watcher);
         }
     }
@@ -177,7 +179,7 @@ impl<M: StateMachine> Store<M> {
     /// Asks for the notices [about](crate::NewNotices::add_about) a subject. They are sure to come only after
     /// [`until_in_force`](Self::until_in_force).
     pub fn declare_interest(&self, subject: Subject) -> Interest {
-        match self.0.replicas.for_spread().remote() {
+        match self.remote() {
             Some(remote) => remote.interests.declare(subject),
             None => Arc::<Interests>::default().declare(subject),
         }
@@ -186,42 +188,37 @@ impl<M: StateMachine> Store<M> {
     /// Returns when the watch of a tenant or a partition has this interest. From then on, each commit is either shown by
     /// new queries, or its notices about the subject reach the watcher. This waits for as long as the range is not known.
     pub async fn until_in_force(&self, tenant: TenantId, interest: &Interest) {
-        if let Some(remote) = self.remote_for(tenant) {
+        if let Some(remote) = self.remote() {
             remote.until_in_force(tenant.as_bytes(), interest).await;
         }
     }
 
-    /// Makes this node prepare for spread tenants. Otherwise it begins with their first command or query.
-    pub fn expect_spread_tenants(&self) {
-        self.0.engine.setup.spread.note_one();
-    }
-
-    /// Where the commands of a tenant or a partition go.
+    /// Where commands go.
     #[inline]
-    fn replicas_for(&self, tenant: TenantId) -> &Replicas {
-        if !tenant.is_spread() {
-            return &self.0.replicas;
-        }
-        self.expect_spread_tenants();
-        self.0.replicas.for_spread()
+    fn for_commands(&self) -> &Replicas {
+        self.0.replicas.for_commands()
     }
 
-    /// The rows under the own id of a spread tenant are read from replicas, like those of any other tenant.
     #[inline]
-    fn remote_for(&self, tenant: TenantId) -> Option<&Arc<RemoteStore>> {
-        match tenant.is_partition() {
-            true => self.replicas_for(tenant).remote(),
-            false => self.0.replicas.remote(),
-        }
+    fn remote(&self) -> Option<&Arc<RemoteStore>> {
+        self.for_commands().remote()
     }
 
-    /// The groups whose tenants this node can use the store for: its replicas have caught up since its start, or it knows
-    /// the ranges of a remote store.
+    /// The groups whose ranges this node knows. The replicas that it should have of them must have caught up since its start.
     pub fn ready_groups(&self, layout: &Layout) -> PlacementGroups {
-        match self.0.replicas.remote() {
-            Some(remote) => PlacementGroups::of_slots(remote.known_slots()),
-            None => layout.groups_ready_in(&self.ranges()),
-        }
+        let replicas = Vec::from_iter(
+            self.shards()
+                .map(|shard| RangeStatus::from(&shard.status())),
+        );
+        let caught_up = layout.groups_ready_in(&replicas);
+        let Some(remote) = self.remote() else {
+            return caught_up;
+        };
+        let own = layout.placement(self.0.engine.setup.options.node);
+        let own = own.filter(|own| own.keeps(self.0.kind));
+        let unwanted =
+            layout.groups_where(|group| own.is_none_or(|own| !layout.should_have(own, group)));
+        PlacementGroups::of_slots(remote.known_slots()) & (caught_up | unwanted)
     }
 
     /// The keys `start..end` of the range that has a tenant, as far as this node knows.
@@ -257,7 +254,7 @@ impl<M: StateMachine> Store<M> {
     /// command is applied, the command is sent to the shard that has the key then. Commands of one tenant
     /// are applied in the order of the calls.
     pub fn submit(&self, tenant: TenantId, key_rest: Vec<u8>, submission: Submission) -> Proposal {
-        let replicas = self.replicas_for(tenant);
+        let replicas = self.for_commands();
         // Look up the shard first. If the range is split after that, the shard refuses the command.
         let found = self.proposer_for(tenant, &key_rest);
         let (responder, proposal) = Responder::new(Some(key_rest), replicas.fence());
@@ -299,7 +296,7 @@ impl<M: StateMachine> Store<M> {
     /// If there may be such commands, an empty one is sent behind them. The state machine must answer
     /// it without a change. Only for stores that keep all rows of a tenant in one shard.
     pub async fn flush(&self, tenant: TenantId) -> Result<(), ProposeError> {
-        let replicas = self.replicas_for(tenant);
+        let replicas = self.for_commands();
         // In the order in which a command passes these places when its range is split.
         let is_flushed = |(proposer, _): (Arc<Proposer>, u64)| {
             replicas.can_submit(tenant)
@@ -317,18 +314,18 @@ impl<M: StateMachine> Store<M> {
     /// while it has none, so that its commands are not refused as [`ProposeError::Busy`].
     pub fn has_room(&self, tenant: TenantId) -> bool {
         if tenant.is_spread() && self.0.kind.has_partitions() {
-            return self.replicas_for(tenant).all_have_room(tenant);
+            return self.for_commands().all_have_room(tenant);
         }
         let found = self.proposer_for(tenant, &[]);
         found.is_some_and(|(proposer, _)| proposer.has_room(Scope::Tenant(tenant)))
-            && !self.0.replicas.rerouting().has_waiting(tenant)
+            && !self.for_commands().rerouting().has_waiting(tenant)
     }
 
     /// Whether commands of the tenant are about to fail, or have just failed. A caller that needs its commands in order
     /// then waits for the outcome of earlier ones before it submits more.
     #[inline]
     pub fn is_failing(&self, tenant: TenantId) -> bool {
-        self.replicas_for(tenant).rerouting().failing.has(tenant)
+        self.for_commands().rerouting().failing.has(tenant)
     }
 
     /// Finds the payers of tenants, for all stores of this node.
@@ -351,7 +348,7 @@ impl<M: StateMachine> Store<M> {
 
     /// How full the disk of this node is. For a remote store: whether that of any leader is full.
     pub fn disk_state(&self) -> watch::Receiver<DiskState> {
-        match self.0.replicas.remote() {
+        match self.remote() {
             Some(remote) => remote.disk.subscribe(),
             None => self.0.engine.setup.gauge.subscribe(),
         }
@@ -359,7 +356,7 @@ impl<M: StateMachine> Store<M> {
 
     /// The proposer for the key `tenant · key_rest`, and the epoch in which its range has that key.
     fn proposer_for(&self, tenant: TenantId, key_rest: &[u8]) -> Option<(Arc<Proposer>, u64)> {
-        if let Some(remote) = self.replicas_for(tenant).remote() {
+        if let Some(remote) = self.remote() {
             let (used, extent) = remote.find(tenant)?;
             return Some((used.proposer, extent.epoch));
         }

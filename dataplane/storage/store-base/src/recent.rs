@@ -62,8 +62,8 @@ impl<M: StateMachine> RecentRows<M> {
         (key, age_max): (impl FnOnce() -> Vec<u8>, Duration),
         read: impl FnOnce(&dyn Rows) -> Result<R, RowError>,
     ) -> Result<R, ReadError> {
-        if !self.store.is_remote(tenant) {
-            return self.store.read(tenant, read);
+        if self.store.has_recent_replica(tenant) {
+            return self.store.read_replica(tenant, read);
         }
         let copy = self.copy_of(tenant, key().into(), age_max);
         Ok(read(&*copy.ok_or(ReadError::NoReplica)?)?)
@@ -71,7 +71,7 @@ impl<M: StateMachine> RecentRows<M> {
 
     /// Gets a new copy of a row now, if this node needs copies. After an error, the former one stays.
     pub async fn refresh(&self, tenant: TenantId, key: Vec<u8>) {
-        if self.store.is_remote(tenant) {
+        if !self.store.has_recent_replica(tenant) {
             self.query(tenant, vec![key.into()]).await;
         }
     }

@@ -782,7 +782,7 @@ class ClusterMember(TypedDict):
     connections: int
     """Devices that it serves."""
     connections_passed_on: int
-    """Devices that are connected to it, and that another node serves."""
+    """Always 0 since 0.6.0, because every node serves every tenant."""
     dedicated_to: NotRequired[str | None]
     """The id of the only tenant that it has, if it is a dedicated node."""
     disk: str
@@ -4645,7 +4645,7 @@ class TenantNode(TypedDict):
     retained_bytes: int
     """Bytes of the tenant's retained messages in its replicas."""
     serves_devices: bool
-    """Whether it takes new connections of the tenant itself. Other nodes forward them."""
+    """Whether it takes new connections of the tenant."""
     zone: NotRequired[str | None]
     """Its zone, if it has one."""
 

@@ -628,7 +628,7 @@ export interface ClusterMember {
   bytes: number;
   /** Devices that it serves. */
   connections: number;
-  /** Devices that are connected to it, and that another node serves. */
+  /** Always 0 since 0.6.0, because every node serves every tenant. */
   connections_passed_on: number;
   /** The id of the only tenant that it has, if it is a dedicated node. */
   dedicated_to?: string | null | undefined;
@@ -4173,7 +4173,7 @@ export interface TenantNode {
   received_per_second: number;
   /** Bytes of the tenant's retained messages in its replicas. */
   retained_bytes: number;
-  /** Whether it takes new connections of the tenant itself. Other nodes forward them. */
+  /** Whether it takes new connections of the tenant. */
   serves_devices: boolean;
   /** Its zone, if it has one. */
   zone?: string | null | undefined;

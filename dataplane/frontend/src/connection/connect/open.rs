@@ -15,11 +15,11 @@ use tessera_tenancy::{Action, LimitCode};
 use tracing::Span;
 use tracing::field::display;
 
+use super::Connecting;
 use super::admit::check_connect;
 use super::attach::{finish_previous, unavailable};
 use super::login::{not_authorized, without_limits};
 use super::rate::{TEMPORARY, unanswered};
-use super::{Connecting, Outcome};
 use crate::connection::Session;
 use crate::connection::scram::Scram;
 use crate::connection::session::rights::end_reason;
@@ -42,7 +42,7 @@ impl Connecting {
         scram: Option<Arc<Scram>>,
         span: &Span,
         is_attached: &AtomicBool,
-    ) -> Result<Outcome, Refusal> {
+    ) -> Result<Box<Session>, Refusal> {
         let arrived_ms = self.state.environment.now_ms();
         let device = match &scram {
             // The session layer returns the CONNECT only after the proof.
@@ -53,9 +53,6 @@ impl Connecting {
         if self.is_inner() {
             let login = HttpLogin::new(&self.state, &device).ok_or_else(without_limits)?;
             self.link.stream.note_login(login);
-        }
-        if scram.is_none() && self.is_served_elsewhere(device.identity.tenant) {
-            return Ok(Outcome::Elsewhere(device.identity.tenant));
         }
         self.trace_connect(&device.identity, &request);
         let date_ms = self.state.environment.date_ms();
@@ -73,7 +70,7 @@ impl Connecting {
         };
         let refuse =
             |refusal| self.refuse_session(&identity, client_id.as_ref(), refusal, arrived_ms);
-        opened.map(Outcome::Accepted).map_err(refuse)
+        opened.map_err(refuse)
     }
 
     /// Reports that a device has logged in but gets no session, and returns the answer for it.
@@ -109,9 +106,7 @@ impl Connecting {
             .limits
             .tenant(identity.tenant)
             .ok_or_else(without_limits)?;
-        if !self.state.dist.is_in_contact(identity.tenant)
-            || !self.state.can_use_stores(identity.tenant)
-        {
+        if !self.state.serves(identity.tenant) {
             return Err(unavailable(&Transient::NoLease));
         }
         let (client, address) = (request.client_id.as_ref(), self.peer.address.ip());

@@ -40,7 +40,7 @@ impl Session {
                 .outbox
                 .inspect(|outbound, _bytes| outbound.window_room());
             if room == 0 || self.inbox.is_fetch_suspended {
-                self.inbox.is_caught_up &= room > 0 && state.inbox.is_remote(self.tenant.id);
+                self.inbox.is_caught_up &= room > 0 && state.inbox.is_remote();
                 return moved;
             }
             match self.fetch(state, room) {

@@ -59,7 +59,7 @@ impl Serving {
             Completion::SkipPauseOver => self.session.inbox.is_fetch_suspended = false,
             Completion::DenialsFinal(below) => self.session.note_denials_final(below),
             Completion::Retained(page) => {
-                match self.state.retain.is_remote(self.session.tenant.id) {
+                match self.state.retain.is_remote() {
                     true => self.turn.note_remote_rows(page.rows()),
                     false => self.turn.note_rows(page.rows()),
                 }

@@ -129,7 +129,7 @@ impl Frontend {
     async fn is_up_to_date(&self, tenant: TenantId, client: &ClientId) -> bool {
         let (state, client) = (&self.state, ListedClient::from(client.clone()));
         let is_connected = state.connections.client(tenant, &client).is_some();
-        (state.lists_stored_data(tenant) || (is_connected && state.can_use_stores(tenant)))
+        (state.lists_stored_data(tenant) || is_connected)
             && state.dist.is_in_contact(tenant)
             && timeout(WAIT_MAX, state.inbox.catch_up_tenant(tenant))
                 .await

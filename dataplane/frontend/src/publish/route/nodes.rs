@@ -109,10 +109,7 @@ impl Walk<'_> {
 
     /// The node session of the other node that the client is connected to.
     pub(super) fn elsewhere(&self, client: &ClientId) -> Option<NodeSession> {
-        let session = match &self.tenant.locator {
-            Some(locator) => locator.node_of(client)?,
-            None => self.state.inbox.owner_node(self.tenant.id, client).ok()??,
-        };
+        let session = self.tenant.locator.as_ref()?.node_of(client)?;
         (!self.tenant.is_own(session) && self.tenant.is_live(session)).then_some(session)
     }
 

@@ -105,15 +105,18 @@ async fn a_client_that_left_before_its_attach_was_applied_does_not_stay_online()
     cluster.until_blocked(1).await;
     drop(device);
     heal_later(&cluster).await;
+    let locator = cluster.stores(3).inbox.locator(tenant_id(ACME)).unwrap();
     let is_online = |client| {
         let client = ClientId::try_from(client).unwrap();
-        let owner = cluster.stores(3).inbox.owner_node(tenant_id(ACME), &client);
-        owner.unwrap().is_some()
+        let is_known = locator.prepare([&client].into_iter());
+        is_known.then(|| locator.node_of(&client).is_some())
     };
     // This attach is applied behind the other one.
     let _later = cluster.connected(3, &Hello::new(ACME, "later")).await;
-    cluster.until(|| is_online("later")).await;
-    cluster.until(|| !is_online("impatient")).await;
+    cluster.until(|| is_online("later") == Some(true)).await;
+    cluster
+        .until(|| is_online("impatient") == Some(false))
+        .await;
     cluster.stop().await;
 }
 

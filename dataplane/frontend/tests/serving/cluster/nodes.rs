@@ -18,9 +18,7 @@ use tessera_shard::{
     Engine, Lane, Layout, LocalNetwork, NodePlacement, RaftTiming, StoreKind, Transport,
     TransportError,
 };
-use tessera_tenancy::{
-    ChangeBody, Incarnation, LimitCode, NodeId, Policy, SPREAD_IDS_START, TenantId,
-};
+use tessera_tenancy::{ChangeBody, Incarnation, LimitCode, NodeId, Policy, TenantId};
 use tessera_test_support::push::Push;
 use tokio::sync::watch;
 
@@ -112,8 +110,8 @@ impl Cluster {
             let transport = cluster.peers.transport_of(NodeId(node), &cluster.engines);
             let engine = open_engine(cluster.folder.path(), node, transport);
             cluster.engines.connect(NodeId(node), engine.downgrade());
-            let opening = Stores::open_with_remote(&engine, &StoreKind::ALL, layout.clone()).await;
-            let stores = opening.unwrap().until_first_replicas().await;
+            engine.keep_placed(layout.clone());
+            let stores = Stores::open(&engine, 2).await.unwrap();
             let started = Node::start(engine, stores, &cluster.peers, &cluster.told);
             cluster.nodes.insert(node, started);
         }
@@ -131,12 +129,6 @@ impl Cluster {
             free_but(LimitCode::PublishesPerSecond, 1_000_000),
         ));
         cluster.change(&credential(WIDE, "one", Policy::AllowAll));
-        // Its routes get a range of their own. Until each node has its lease there, a SUBACK may take long.
-        let is_ready = |node: &Node| {
-            let last = node.stores.dist.shards_in_contact().pop();
-            last.is_some_and(|shard| shard.keys.start() == SPREAD_IDS_START)
-        };
-        cluster.until(|| cluster.nodes.values().all(is_ready)).await;
         cluster
     }
 

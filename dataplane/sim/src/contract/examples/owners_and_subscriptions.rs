@@ -199,27 +199,6 @@ fn c6_the_rules_may_allow_late_deliveries_of_messages_from_before_the_takeover()
 }
 
 #[test]
-fn c6_only_a_forwarded_connection_has_that_time_under_any_rules() {
-    for (is_forwarded, waits, is_broken) in [(true, 0, false), (true, 2, true), (false, 0, true)] {
-        let report = judge(|builder| {
-            let (old, publisher) = pair(builder);
-            let connection = if is_forwarded { old } else { publisher }.connection;
-            builder.push(Event::Forwarded {
-                connection,
-                to: Node(2),
-            });
-            let one = message(1, "a/b", AtMostOnce);
-            builder.send(publisher, one.clone());
-            builder.connect((1, 1), persistent(NEVER), true);
-            builder.wait(waits);
-            builder.deliver(old, &one);
-            builder.quiet();
-        });
-        assert_eq!(report.offences().count() > 0, is_broken, "{report}");
-    }
-}
-
-#[test]
 fn c6_the_same_time_is_allowed_for_reading_an_acknowledgement() {
     for (waits, is_broken) in [(0, false), (2, true)] {
         let mut builder = HistoryBuilder::default();

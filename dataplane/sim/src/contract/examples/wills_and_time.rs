@@ -240,36 +240,6 @@ fn c8_a_connection_that_the_server_ends_during_a_cut_may_finish_its_request_firs
 }
 
 #[test]
-fn c8_the_will_of_an_old_connection_may_wait_for_its_client_while_tenants_move() {
-    let rules = Rules {
-        will_grace: Micros::from_seconds(5),
-        ..RULES
-    };
-    // The age of the connection in seconds, and the time from its end to the client's return.
-    for (is_move, age, until_back, is_broken) in [
-        (true, 3, 1, false),
-        (false, 3, 1, true),
-        (true, 2, 1, true),
-        (true, 3, 9, true),
-    ] {
-        let mut builder = HistoryBuilder::default();
-        let since = builder.now;
-        let (_, client, _) = with_will(&mut builder, persistent(NEVER), 0);
-        builder.wait(age);
-        builder.close(client, End::Abrupt);
-        builder.wait(until_back);
-        builder.connect((1, 2), persistent(NEVER), true);
-        if is_move {
-            builder.push(Event::TenantsMoved { since });
-        }
-        builder.wait(20);
-        builder.quiet();
-        let report = check(&builder.history, &rules);
-        assert_eq!(report.offences().count() > 0, is_broken, "{report}");
-    }
-}
-
-#[test]
 fn c8_a_will_comes_before_the_messages_of_the_next_connection() {
     let build = |is_will_first: bool, health: Health| {
         move |builder: &mut HistoryBuilder| {

@@ -7,13 +7,14 @@ use std::time::Duration;
 
 use futures_util::future::join_all;
 use parking_lot::Mutex;
-use tessera_shard::{ProposeError, RangeStatus, Shard, ShardId};
+use tessera_shard::{ProposeError, RangeStatus, Scope, Shard, ShardId, Submission};
 use tessera_store_base::NodeSession;
 use tessera_tenancy::{NodeId, TenantId};
 use tokio::sync::Notify;
 use tokio::time::{Instant, sleep, timeout, timeout_at};
 
-use super::{Dist, RouteError};
+use super::sessions::end_former_sessions;
+use super::{Dist, RouteError, read_reply};
 use crate::apply::Routes;
 use crate::command::Command;
 use crate::lease::{CONTACT, Grants};
@@ -127,7 +128,7 @@ impl Dist {
         let mut ranges = self.store.ranges();
         ranges.retain(|range| {
             let own = self.own.get(range.keys.start());
-            let shows = || self.is_live_in(range, self.session_of(own)) == Some(true);
+            let shows = || self.is_live_in(range, self.session_of(own));
             self.leases.is_none() || (own.is_in_contact(Instant::now()) && shows())
         });
         ranges
@@ -140,15 +141,9 @@ impl Dist {
         self.leases.is_some() && until.is_none_or(|until| Instant::now() > until + CUT_OFF_AFTER)
     }
 
-    /// The same, but not while the node waits for its first lease, as when it is being given the tenant.
+    /// The same, but not while the node waits for its first lease.
     pub fn has_lost_lease(&self, tenant: TenantId) -> bool {
         self.own.get(tenant.as_bytes()).contact_until.is_some() && self.is_cut_off(tenant)
-    }
-
-    /// Whether this node has given up its replica and its session for a tenant. Before it acts for the tenant again, it gets
-    /// all routes that are committed by then.
-    pub fn has_given_up(&self, tenant: TenantId) -> bool {
-        self.has_lost_session(tenant) && self.store.lacks(tenant)
     }
 
     /// Whether this node has no session for a tenant that a renewal could bring back.
@@ -162,7 +157,7 @@ impl Dist {
         let mut ranges = self.store.ranges();
         ranges.retain(|range| {
             let is_lost = self.own.get(range.keys.start()).contact_until.is_none();
-            // Every SUBACK waits for the nodes that have a session, so a node that is far behind opens none.
+            // Every SUBACK waits for the nodes that have a session, so a node opens none before its watch has begun.
             is_lost && range.is_ready && range.leader.is_some()
         });
         ranges
@@ -294,7 +289,7 @@ impl Dist {
     /// Ends the sessions of this node, so that nobody waits until its leases are over. For a node that stops.
     pub async fn end_own_sessions(&self) -> Result<(), RouteError> {
         let open = self.own.lose_all();
-        // The new shard of a split inherits the session, and has its replica here only a moment later.
+        // The new shard of a split inherits the session, and is known here only a moment later.
         loop {
             let ending = self.store.ranges().into_iter().map(async |range| {
                 self.end_own_session(&range).await?;
@@ -325,8 +320,9 @@ impl Dist {
             self.submit_to_group(range, &Command::EndNodeSession { session, term })
                 .await?;
             let is_current = self.store.catch_up_in(range).await.is_ok();
-            if is_current && self.is_live_in(range, session) == Some(false) {
-                return self.end_former_sessions(range, self.node).await;
+            if is_current && !self.is_live_in(range, session) {
+                let submit = |command| self.store.submit_to_group(range, command);
+                return end_former_sessions(self.node, submit).await;
             }
         }
     }
@@ -349,7 +345,7 @@ impl Dist {
     /// Returns when [`end_overdue`](Self::end_overdue) has to be called again: at the latest when a lease is over, or a shard has
     /// a new leader.
     pub async fn overdue_check_due(&self) {
-        let elected = self.store.next_leader();
+        let elected = self.store.next_leader_of_replica();
         let mut due = Instant::now() + OVERDUE_CHECK_EVERY;
         if let Some(leases) = &self.leases {
             for shard in self.store.shards() {
@@ -399,19 +395,20 @@ impl Dist {
 
     async fn end_sessions(&self, overdue: Overdue) -> Result<(), RouteError> {
         let Overdue { shard, term, .. } = overdue;
-        let range = || RangeStatus::from(&shard.status());
+        // Not through the gateway, which hears of a split a moment later.
+        let submit = |command| shard.submit(Scope::Group, command);
         if overdue.is_new_term {
             // The leader before may have ended sessions without removing all their routes.
             for node in shard.machine().nodes().read(Sessions::known) {
-                self.end_former_sessions(&range(), node).await?;
+                end_former_sessions(node, submit).await?;
             }
         }
         for session in overdue.sessions {
             tracing::info!(node = %session.node, number = session.number, shard = %shard.id(),
                 "node session ended: its lease is over");
             let command = Command::EndNodeSession { session, term };
-            self.submit_to_group(&range(), &command).await?;
-            self.end_former_sessions(&range(), session.node).await?;
+            read_reply(&submit(Submission::from(&command))?.await?)?;
+            end_former_sessions(session.node, submit).await?;
         }
         Ok(())
     }

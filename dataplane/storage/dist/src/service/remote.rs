@@ -1,4 +1,4 @@
-//! How a node without a replica gets a tenant's routes, and gives them up (`dataplane/protocols/scale-out.md, Routes`).
+//! How a node of a cluster gets a tenant's routes, and gives them up (`dataplane/protocols/scale-out.md, Routes`).
 
 use std::ops::ControlFlow;
 use std::sync::Arc;
@@ -6,17 +6,15 @@ use std::time::Duration;
 
 use futures_util::{StreamExt as _, stream};
 use parking_lot::Mutex;
-use tessera_shard::{
-    Engine, Freshness, KeyRange, Layout, ReadError, StepBudget, StoreKind, Submission,
-};
+use tessera_shard::{Freshness, KeyRange, ReadError, StepBudget, Submission};
 use tessera_tenancy::TenantId;
-use tokio::sync::watch;
 use tokio::time::{Instant, sleep};
 
-use super::{Dist, DistOpenError, LoadError, RouteError, Shared, done};
+use super::{Dist, LoadError, RouteError, done};
 use crate::command::{Command, TenantWatcher};
 use crate::mirror::Mirror;
-use crate::tries::{NextPage, TenantRoutes};
+use crate::nodes::Generation;
+use crate::tries::{Memory, NextPage, TenantRoutes};
 
 /// How often idle tries are dropped. Loading one again costs a commit and queries, so a device that reconnects should find it.
 const EVICT_EVERY: Duration = Duration::from_secs(10);
@@ -25,7 +23,7 @@ const RELOADS_AT_ONCE: usize = 32;
 /// Pause before loading them is tried again.
 const RELOAD_PAUSE: Duration = Duration::from_millis(100);
 
-/// What only a node without a replica has.
+/// What only a node of a cluster has.
 #[derive(Debug)]
 pub(super) struct Remote {
     pub(super) mirror: Arc<Mirror>,
@@ -33,6 +31,13 @@ pub(super) struct Remote {
 }
 
 impl Remote {
+    pub(super) fn new(generation: &Arc<Generation>, memory: &Arc<Memory>) -> Self {
+        Self {
+            mirror: Arc::new(Mirror::new(Arc::clone(generation), Arc::clone(memory))),
+            evicted_at: Mutex::new(Instant::now()),
+        }
+    }
+
     /// Whether it is time to drop idle tries. If so, the next period begins.
     pub(super) fn begin_eviction(&self) -> bool {
         let mut evicted_at = self.evicted_at.lock();
@@ -45,25 +50,8 @@ impl Remote {
 }
 
 impl Dist {
-    /// Opens the store on a node that never has a replica of it. It uses those on the nodes of the `layout`.
-    pub async fn open_remote(
-        engine: &Engine,
-        layout: watch::Receiver<Arc<Layout>>,
-    ) -> Result<Self, DistOpenError> {
-        let shared = Shared::default();
-        let mirror = Mirror::new(Arc::clone(&shared.generation), Arc::clone(&shared.memory));
-        let remote = Remote {
-            mirror: Arc::new(mirror),
-            evicted_at: Mutex::new(Instant::now()),
-        };
-        let watcher = Arc::<Mirror>::clone(&remote.mirror);
-        let store =
-            engine.open_remote_store(StoreKind::Dist, shared.maker(), layout, Some(watcher));
-        Ok(Self::new(engine, store.await?, shared, Some(remote)))
-    }
-
     /// Loads the routes in use again whenever notices about them were lost. Run it for as long as the node serves. It returns at
-    /// once if the node has replicas.
+    /// once if the node is alone.
     pub async fn keep_routes_current(&self) {
         let Some(remote) = &self.remote else { return };
         let all = KeyRange::new(&[], None);

@@ -1,7 +1,7 @@
 //! Opens this node's sessions, and says what it knows of those of other nodes.
 
 use futures_util::future::try_join_all;
-use tessera_shard::{RangeStatus, ReadError, Shard, ShardId};
+use tessera_shard::{Proposal, ProposeError, RangeStatus, ReadError, Shard, ShardId, Submission};
 use tessera_store_base::NodeSession;
 use tessera_tenancy::{NodeId, TenantId};
 use tokio::time::Instant;
@@ -34,20 +34,20 @@ impl Dist {
     pub async fn enter_shard(&self, shard: ShardId) -> Result<(), EnterError> {
         let range = self.range_with_id(shard)?;
         let number = self.open_node_session(&range, 1).await?;
-        self.end_former_sessions(&range, self.node).await?;
+        end_former_sessions(self.node, |command| {
+            self.store.submit_to_group(&range, command)
+        })
+        .await?;
         self.store.catch_up_in(&range).await?;
         let keys = self.range_with_id(shard)?.keys;
-        if self.has_no_replicas() {
+        if self.is_remote() {
             // The new session watches no tenant yet.
             self.memory.note_outdated(&keys);
             Box::pin(self.reload_in_use(&keys)).await?;
         }
         self.own
             .change(&keys, |own| own.open(number, Instant::now()));
-        // The replica may have been removed just before that.
-        Ok(self
-            .check_replica(shard)
-            .inspect_err(|_| self.own.lose(&keys))?)
+        Ok(())
     }
 
     /// Continues behind all numbers that this node's sessions had before the rows of this store were lost. Other stores still name
@@ -90,19 +90,18 @@ impl Dist {
         self.read_sessions(tenant, |all| all.has_ended(session)) != Some(true)
     }
 
-    /// Whether this node has no replica, and hears nothing of the tenant's shard, as just after a split. Sessions may have
+    /// Whether this node of a cluster hears nothing of the tenant's shard, as just after a split. Sessions may have
     /// ended there that it still takes for live.
     pub fn is_unwatched(&self, tenant: TenantId) -> bool {
-        self.has_no_replicas() && self.store.shown_keys_around(tenant).is_none()
+        self.is_remote() && self.store.shown_keys_around(tenant).is_none()
     }
 
-    /// The node sessions that have not ended, as far as this node has seen the log. `None`: no replica here has the tenant, as
-    /// just after a split.
+    /// The node sessions that have not ended, as far as this node has seen the log.
     pub fn live_sessions(&self, tenant: TenantId) -> Option<Vec<NodeSession>> {
         self.read_sessions(tenant, Sessions::live)
     }
 
-    /// Those of them whose nodes may have the tenant's routes in memory. The others load all that this node has applied, before
+    /// Those of them whose nodes may have the tenant's routes in memory. The others load all that this node has seen, before
     /// they use any.
     pub fn sessions_with_routes(&self, tenant: TenantId) -> Option<Vec<NodeSession>> {
         let split = |all: &Sessions| -> (Vec<_>, Vec<_>) {
@@ -112,9 +111,7 @@ impl Dist {
         };
         let (mut remote, mut sessions) = self.read_sessions(tenant, split)?;
         if !remote.is_empty()
-            && let Ok(watchers) = self
-                .store
-                .read_replica(tenant, |rows| watchers_of(rows, tenant))
+            && let Ok(watchers) = self.store.read(tenant, |rows| watchers_of(rows, tenant))
         {
             remote.retain(|session| watchers.contains(session));
         }
@@ -122,7 +119,7 @@ impl Dist {
         Some(sessions)
     }
 
-    /// Calls `read` with the node sessions of a tenant's shard. `None`: this node has replicas, but not that one.
+    /// Calls `read` with the node sessions of a tenant's shard. `None`: the node is alone, and has just split that shard.
     pub(super) fn read_sessions<R>(
         &self,
         tenant: TenantId,
@@ -140,18 +137,11 @@ impl Dist {
         }
     }
 
-    /// Whether this node has seen the start of a session in a range, and not its end. `None`: it has given up its replica.
-    pub(super) fn is_live_in(&self, range: &RangeStatus, session: NodeSession) -> Option<bool> {
+    /// Whether this node of a cluster has seen the start of a session in a range, and not its end.
+    pub(super) fn is_live_in(&self, range: &RangeStatus, session: NodeSession) -> bool {
         let is_live = |all: &Sessions| all.is_live(session);
-        match &self.remote {
-            Some(remote) => Some(remote.mirror.read_sessions(range.keys.start(), is_live)),
-            None => Some(
-                self.shard_with_id(range.id)?
-                    .machine()
-                    .nodes()
-                    .read(is_live),
-            ),
-        }
+        let remote = self.remote.as_ref();
+        remote.is_some_and(|remote| remote.mirror.read_sessions(range.keys.start(), is_live))
     }
 
     pub(super) const fn session_of(&self, own: OwnSession) -> NodeSession {
@@ -169,14 +159,6 @@ impl Dist {
         self.store
             .range(id)
             .ok_or(ReadError::NotLeader { leader: None })
-    }
-
-    fn check_replica(&self, id: ShardId) -> Result<(), ReadError> {
-        match self.shard_with_id(id) {
-            Some(shard) => shard.read(|_rows| Ok(())),
-            None if self.has_no_replicas() => Ok(()),
-            None => Err(ReadError::NotLeader { leader: None }),
-        }
     }
 
     /// Submits a command to a range's group at once. The future has the reply, or an error if the shard has refused.
@@ -199,7 +181,7 @@ impl Dist {
             node: self.node,
             incarnation: self.incarnation,
             number_min,
-            is_remote: self.has_no_replicas(),
+            is_remote: self.is_remote(),
         };
         match self.submit_to_group(range, &command).await? {
             Reply::Opened { number } => Ok(number),
@@ -208,35 +190,29 @@ impl Dist {
             }
         }
     }
+}
 
-    /// Removes the routes of a node's ended sessions.
-    pub(super) async fn end_former_sessions(
-        &self,
-        range: &RangeStatus,
-        node: NodeId,
-    ) -> Result<(), RouteError> {
-        let command = Command::RemoveEndedRoutes {
-            node,
-            limit: ENDED_ROUTES_PER_STEP,
-        };
-        let mut steps = 1;
-        while steps > 0 {
-            let replies = Vec::from_iter((0..steps).map(|_| self.submit_to_group(range, &command)));
-            let mut more_left = false;
-            for reply in replies {
-                match reply.await? {
-                    Reply::Removed { more, .. } => more_left = more,
-                    Reply::Done | Reply::Opened { .. } | Reply::Refused(_) => {
-                        return Err(RouteError::UnexpectedReply);
-                    }
+/// Removes the routes of a node's ended sessions, in the range to whose group `submit` sends commands.
+pub(super) async fn end_former_sessions(
+    node: NodeId,
+    submit: impl Fn(Submission) -> Result<Proposal, ProposeError>,
+) -> Result<(), RouteError> {
+    let command = Command::RemoveEndedRoutes {
+        node,
+        limit: ENDED_ROUTES_PER_STEP,
+    };
+    let mut steps = 1;
+    while steps > 0 {
+        let proposals = Vec::from_iter((0..steps).map(|_| submit(Submission::from(&command))));
+        for proposal in proposals {
+            steps = match read_reply(&proposal?.await?)? {
+                Reply::Removed { more: true, .. } => CLEARING_STEPS_IN_FLIGHT,
+                Reply::Removed { more: false, .. } => 0,
+                Reply::Done | Reply::Opened { .. } | Reply::Refused(_) => {
+                    return Err(RouteError::UnexpectedReply);
                 }
-            }
-            steps = if more_left {
-                CLEARING_STEPS_IN_FLIGHT
-            } else {
-                0
             };
         }
-        Ok(())
     }
+    Ok(())
 }

@@ -8,9 +8,7 @@ use std::time::Duration;
 use bytes::Bytes;
 use futures_util::future::BoxFuture;
 use tempfile::TempDir;
-use tessera_dist::{
-    Dist, EnterError, OwnerEpoch, Receiver, RouteOptions, SessionIncarnation, TenantRoutes,
-};
+use tessera_dist::{Dist, OwnerEpoch, Receiver, RouteOptions, SessionIncarnation, TenantRoutes};
 use tessera_mqtt::{ClientId, FilterSpec, Qos};
 use tessera_shard::{
     Engine, EngineOptions, Lane, LocalNetwork, StoreKind, Transport, TransportError, Workers,
@@ -31,7 +29,7 @@ pub(super) const OPTIONS: RouteOptions = RouteOptions {
 };
 
 #[tokio::test(start_paused = true)]
-async fn a_node_has_no_session_before_it_shows_what_was_known_without_it() {
+async fn a_node_with_a_session_shows_what_was_known_without_it_even_if_its_replica_is_behind() {
     let folder = TempDir::new().unwrap();
     let late = Arc::<AtomicU64>::default();
     let board = LocalNetwork::new(Arc::new(|| 0));
@@ -48,9 +46,6 @@ async fn a_node_has_no_session_before_it_shows_what_was_known_without_it() {
     let filter = FilterSpec::try_from("a").unwrap();
     let added = leader.add_routes(TENANT, &receiver, &[(&filter, OPTIONS)], OwnerEpoch::NONE);
     added.await.unwrap();
-    assert!(matches!(last.enter().await, Err(EnterError::Behind(_))));
-    assert_eq!(len(&held), 0, "it is behind");
-    late.store(0, Ordering::SeqCst);
     entered(last).await;
     assert_eq!(len(&held), 1);
     for (engine, dist) in nodes {

@@ -41,7 +41,8 @@ impl Cluster {
         }
         let engine = open_engine(folder.path(), REMOTE, board.transport_of(REMOTE));
         board.connect(REMOTE, engine.downgrade());
-        let remote = Dist::open_remote(&engine, layout).await.unwrap();
+        engine.keep_placed(layout);
+        let remote = Dist::open(&engine, 1).await.unwrap();
         nodes.push((engine, remote.clone()));
         while remote.shards_to_enter().is_empty() {
             sleep(PAUSE).await;

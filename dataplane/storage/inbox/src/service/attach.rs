@@ -41,27 +41,10 @@ struct Stored {
     will: Option<WillNumber>,
     registration: Option<Registration>,
     logged: Option<LoggedConnection>,
-    /// The attach has ended another connection of the client.
-    took_over: bool,
-    /// The node that has closed that connection, if it is another one.
+    /// The node that has closed the former connection of the client, if it is another one.
     former_node: Option<NodeId>,
     /// The shard has neither a session nor a will of the client, so it was not asked.
     is_unknown: bool,
-}
-
-impl Stored {
-    /// The smallest number that the attach has given to a new session, a will or a registration. 0: it has given none.
-    fn first_number(&self) -> u64 {
-        let new = self.owned.filter(|(_, is_resumed)| !is_resumed);
-        let session = new.map(|(ownership, _)| ownership.incarnation.0);
-        let will = self.will.map(|WillNumber(number)| number);
-        let registration = self.registration.map(|Registration(number)| number);
-        [session, will, registration]
-            .into_iter()
-            .flatten()
-            .min()
-            .unwrap_or(0)
-    }
 }
 
 impl Inbox {
@@ -111,7 +94,6 @@ impl Inbox {
                 return Err(error);
             }
         };
-        self.catch_up(request, &stored).await?;
         let mut attached = match stored.owned {
             Some((ownership, resumed)) => attached_stored(request, ownership, resumed, &stored),
             None => self.attached_in_memory(request, &stored),
@@ -286,7 +268,6 @@ impl Inbox {
                 will: will.map(WillNumber),
                 registration: registration.map(Registration),
                 logged,
-                took_over: attach.takes_over,
                 former_node,
                 is_unknown: false,
             });
@@ -332,26 +313,6 @@ impl Inbox {
             figures.refresh(tenant).await;
         }
         has_room
-    }
-
-    /// Another node may have applied the attach first. Waits for this one if the client may have a session or wills from
-    /// before: the new owner reads them here. Without a replica nothing is to be done, because queries show the attach.
-    async fn catch_up(&self, request: &AttachRequest, stored: &Stored) -> Result<(), ReadError> {
-        let (tenant, client) = (request.partition(), request.client.as_bytes());
-        let is_resumed = matches!(stored.owned, Some((_, true)));
-        // Each earlier will has a smaller number than those of this attach. A replica that does not show all of these
-        // numbers yet cannot tell that the client has none.
-        let may_be_known = || {
-            self.read(tenant, |rows| {
-                let is_behind = query::last_number(rows, tenant)? + 1 < stored.first_number();
-                Ok(is_behind || query::is_known(rows, tenant, client)?)
-            })
-        };
-        let has_replica = self.inner.nodes.is_some() && !self.is_remote(tenant);
-        if has_replica && (is_resumed || stored.took_over || may_be_known()?) {
-            self.inner.store.catch_up(tenant).await?;
-        }
-        Ok(())
     }
 
     /// Adds what a resumed session has. Returns its QoS 2 publishes that wait for their PUBREL.
@@ -414,7 +375,7 @@ impl Inbox {
     ) -> Option<FormerOwner> {
         session.progress = match session.kind {
             SessionKind::Transient => None,
-            SessionKind::Persistent { .. } if self.is_remote(request.tenant) => {
+            SessionKind::Persistent { .. } if self.is_remote() => {
                 Some(Arc::new(OwnerProgress::with_earlier_publishes(publishes)))
             }
             SessionKind::Persistent { .. } => Some(Arc::default()),

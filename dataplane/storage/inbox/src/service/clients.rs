@@ -73,7 +73,7 @@ impl Clients<'_> {
         max: usize,
     ) -> Result<Option<Vec<StoredSubscription>>, ReadError> {
         let tenant = tenant.partition_of(client.as_bytes());
-        if self.inbox.is_remote(tenant) {
+        if self.inbox.is_remote() {
             return self.query_subscriptions(tenant, client, after, max).await;
         }
         let (client, after) = (client.clone(), after.map(str::to_owned));
@@ -158,7 +158,7 @@ impl Clients<'_> {
         tenant: TenantId,
         clients: Vec<ClientId>,
     ) -> Result<Vec<Option<SessionIncarnation>>, ReadError> {
-        if tenant.is_spread() || self.inbox.has_no_replicas() {
+        if tenant.is_spread() || !self.inbox.has(tenant) {
             let rows = clients.iter().map(|client| {
                 let client = client.as_bytes();
                 self.inbox

@@ -168,7 +168,7 @@ impl EventLogs<'_> {
 
     /// The same for the log that gets the events of a session. `None`: only a query could tell.
     pub fn is_open_for(self, session: &SessionRef) -> Option<bool> {
-        (!self.inbox.is_remote(session.tenant)).then(|| self.is_open(session.partition()))
+        (!self.inbox.is_remote()).then(|| self.is_open(session.partition()))
     }
 
     /// The events up to here have reached the subscribers of their topics.

@@ -210,7 +210,7 @@ impl Inbox {
                 Some(progress.sent_below())
             });
         // Without a replica, a fetch may be under way, whose messages are sent later.
-        let sent_below = sent_below.filter(|_| !self.inner.store.is_remote(tenant));
+        let sent_below = sent_below.filter(|_| !self.inner.store.is_remote());
         let sent_below = sent_below.map(Option::unwrap_or_default);
         let share = target.share.as_ref().map(|turn| Share {
             filter: turn.filter.to_string().into_bytes(),

@@ -74,7 +74,7 @@ impl Inbox {
     ) -> Result<bool, ReadError> {
         let (tenant, client) = (session.partition(), session.client.as_bytes());
         let find = |row: &ReceivedRow| row.0.iter().find(|known| known.id == id.get()).copied();
-        let known = if self.is_remote(tenant) {
+        let known = if self.is_remote() {
             let progress = session.progress().ok();
             progress.and_then(|progress| find(&*progress.earlier_publishes()?))
         } else {

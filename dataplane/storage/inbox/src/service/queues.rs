@@ -263,7 +263,7 @@ impl Queues<'_> {
         let progress = session
             .progress()
             .ok()
-            .filter(|_| !self.inbox.is_remote(session.tenant))?;
+            .filter(|_| !self.inbox.is_remote())?;
         (session.incarnation.0 == row.incarnation).then(|| PausedOwner {
             epoch: session.epoch.0,
             sent_below: progress.sent_below(),

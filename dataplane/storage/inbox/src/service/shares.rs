@@ -73,7 +73,7 @@ impl Shares<'_> {
         // A message is being committed, then in the queue, then in the outbox. Read in this order, it may count twice
         // for a moment, but it is never missed.
         let committing = progress.reservations.count();
-        if self.inbox.is_remote(tenant) {
+        if self.inbox.is_remote() {
             // The messages in the queue are not known. But an owner with room fetches them, and then has less.
             return Some(owner.room() > committing);
         }
@@ -112,7 +112,7 @@ impl Shares<'_> {
     /// until that is in force, so the members are notified then.
     fn watch_queue(self, share: &SessionKey) -> Option<QueueWatch> {
         let (tenant, share) = (share.tenant(), share.clone());
-        if !self.inbox.is_remote(tenant) {
+        if !self.inbox.is_remote() {
             return None;
         }
         let store = self.inbox.inner.store.clone();

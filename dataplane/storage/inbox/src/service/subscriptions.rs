@@ -137,7 +137,7 @@ impl Inbox {
     ) -> Result<Vec<StoredSubscription>, SessionError> {
         let (tenant, session) = (session.partition(), session.clone());
         let after = after.map(FilterSpec::to_string);
-        if self.is_remote(tenant) {
+        if self.is_remote() {
             let page = self.query_subscriptions(tenant, &session.client, after.as_deref());
             let own = page.await?.filter(|(row, _)| is_owned(row, &session));
             return Ok(own.ok_or(SessionError::Stale)?.1);

@@ -27,7 +27,7 @@ impl Retain {
             request.limit,
             request.payload.clone(),
         );
-        if tenant.is_spread() || self.has_no_replicas() {
+        if tenant.is_spread() || self.is_remote() {
             let query = PageQuery {
                 filter,
                 after,
@@ -67,7 +67,7 @@ impl Retain {
             limit,
             now_ms,
         };
-        if tenant.is_spread() || self.has_no_replicas() {
+        if tenant.is_spread() || self.is_remote() {
             return self.levels_of_partitions(tenant, &query).await;
         }
         let mut listing = query.listing(tenant);

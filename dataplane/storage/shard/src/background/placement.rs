@@ -19,13 +19,11 @@ mod tests;
 
 use std::collections::BTreeSet;
 
-use tessera_tenancy::{NodeId, SPREAD_IDS_START};
+use tessera_tenancy::NodeId;
 
 pub(crate) use self::keep::keep_placed;
 pub(crate) use self::leave::hand_over_all;
-use crate::layout::{
-    Layout, NODES_PER_SLICE, NodePlacement, PlacementGroup, PlacementGroups, PlacementState,
-};
+use crate::layout::{Layout, NODES_PER_SLICE, NodePlacement, PlacementGroup, PlacementState, Role};
 use crate::range::StoreKind;
 use crate::range::slots::Slot;
 use crate::replica::status::ShardStatus;
@@ -35,8 +33,6 @@ use crate::replica::status::ShardStatus;
 pub(crate) enum Step {
     /// A new range begins with this slot.
     Split(Slot),
-    /// A new range of dist begins with the spread tenants.
-    SplitOffSpread,
     /// A new range begins with this key, before or after a separated tenant.
     Separate([u8; 16]),
     AddLearner(NodeId),
@@ -59,13 +55,6 @@ pub(crate) fn next_step(shard: &ShardStatus, all: &[ShardStatus], layout: &Layou
         .or_else(|| range.change_of_voters(leader))
         .or_else(|| range.unused_learner(leader))
         .or_else(|| range.better_leader(leader))
-}
-
-/// Every node needs the routes of spread tenants. They get a range of their own, so that other tenants do not pay for that.
-fn spread_split(shard: &ShardStatus) -> Option<Step> {
-    let first = &SPREAD_IDS_START[..];
-    let is_inside = shard.start < first && shard.end.as_ref().is_none_or(|end| *end > first);
-    (shard.is_leader && shard.kind == StoreKind::Dist && is_inside).then_some(Step::SplitOffSpread)
 }
 
 impl Layout {
@@ -143,32 +132,24 @@ impl<'a> Range<'a> {
     }
 
     fn unused_learner(&self, leader: NodeId) -> Option<Step> {
-        let is_unused = |placement: &&NodePlacement| {
-            let is_in_use =
-                placement.in_use & self.layout.groups_in(self.shard) != PlacementGroups::NONE;
-            placement.node != leader && !(is_in_use && placement.keeps(self.shard.kind))
-        };
-        let unused = self.unwanted_learners().find(is_unused);
+        let unused = self.unwanted_learners().find(|one| one.node != leader);
         unused.map(|placement| Step::Remove(placement.node))
     }
 
     fn unwanted_learners(&self) -> impl Iterator<Item = &NodePlacement> {
         let learners = self.shard.members.learners.iter();
         let learners = learners.filter_map(|node| self.layout.placement(*node));
-        learners.filter(|placement| !self.wants(placement))
+        let serves_with_it = |one: &NodePlacement| {
+            one.is_of_last_release
+                && one.state != PlacementState::Removed
+                && one.roles.contains(&Role::Devices)
+        };
+        learners.filter(move |placement| !self.wants(placement) && !serves_with_it(placement))
     }
 
     fn wants(&self, placement: &NodePlacement) -> bool {
-        let needs_spread_routes = self.has_routes_of_spread_tenants()
-            && placement.state == PlacementState::Active
-            && placement.dedicated_to.is_none();
-        let is_user = needs_spread_routes || self.layout.should_have(placement, self.group);
-        (is_user && placement.keeps(self.shard.kind))
+        (self.layout.should_have(placement, self.group) && placement.keeps(self.shard.kind))
             || self.wanted_voters.contains(&placement.node)
-    }
-
-    fn has_routes_of_spread_tenants(&self) -> bool {
-        self.shard.kind == StoreKind::Dist && self.shard.start >= SPREAD_IDS_START[..]
     }
 
     fn better_leader(&self, leader: NodeId) -> Option<Step> {
@@ -186,7 +167,7 @@ impl<'a> Range<'a> {
             return self.next_leader(leader).map(Step::HandOver);
         }
         let to = self.layout.placement(self.wanted_leader()?)?;
-        let stays = shard.is_chosen_leader || self.has_restarting_voter() || !to.leads_by_layout;
+        let stays = shard.is_chosen_leader || self.has_restarting_voter() || to.is_of_last_release;
         (!stays && self.can_take_over(to.node, leader)).then_some(Step::HandOver(to.node))
     }
 

@@ -13,7 +13,7 @@ use std::sync::{Arc, Weak};
 use std::time::Duration;
 
 use futures_util::future::join_all;
-use tessera_tenancy::NodeId;
+use tessera_tenancy::{ClusterLevel, NodeId};
 use tokio::sync::watch;
 use tokio::time::{Instant, sleep, timeout};
 
@@ -105,7 +105,13 @@ impl Rebalancer {
     /// Makes this node able to report. `None`: it must not take part.
     async fn prepare(&self) -> Option<()> {
         let engine = self.engine.upgrade()?;
-        if engine.stores.lock().is_stopping {
+        // A node of 0.5.0 ignores the reassignments of nodes with devices, and would move their ranges back.
+        let is_known_to_all = engine
+            .setup
+            .options
+            .level
+            .allows(ClusterLevel::ALL_NODES_REBALANCE);
+        if engine.stores.lock().is_stopping || !is_known_to_all {
             return None;
         }
         let replicas = engine.replicas();

@@ -81,8 +81,8 @@ pub(crate) struct OutcomeRow {
     pub(crate) value: Vec<u8>,
 }
 
-/// The name under which a node sends the batches of spread tenants. A group knows one proposer for each name, and the
-/// node's replica may have one too. Applied twice, it gives the node again.
+/// The name under which a replica sends its own batches, if its node has a gateway. A group knows one proposer for each
+/// name. Applied twice, it gives the node again.
 pub(crate) const fn second_sender(node: NodeId) -> NodeId {
     NodeId(!node.0)
 }

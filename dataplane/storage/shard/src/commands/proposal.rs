@@ -1,6 +1,7 @@
 //! The answer to a command: [`Responder`] sends it, [`Proposal`] waits for it.
 
 use std::fmt;
+use std::num::NonZeroU64;
 use std::pin::Pin;
 use std::task::{Context, Poll};
 
@@ -17,13 +18,20 @@ pub(crate) struct Responder {
     /// The command's key without the tenant, if the command is to be rerouted when its range moves. `None`:
     /// it fails with [`ProposeError::RangeMoved`] instead.
     key_rest: Option<Vec<u8>>,
+    /// Given when a shard first refuses the command. That happens in the order of submission, unlike later refusals.
+    pub(super) refusal_number: Option<NonZeroU64>,
 }
 
 impl Responder {
     pub(crate) fn new(key_rest: Option<Vec<u8>>, fence: &Fence) -> (Self, Proposal) {
         let (answer, answered) = oneshot::channel();
         let fence = fence.clone();
-        (Self { answer, key_rest }, Proposal { answered, fence })
+        let responder = Self {
+            answer,
+            key_rest,
+            refusal_number: None,
+        };
+        (responder, Proposal { answered, fence })
     }
 
     pub(crate) const fn is_rerouted(&self) -> bool {

@@ -12,6 +12,7 @@
 //! ```
 
 use std::collections::{BTreeMap, VecDeque};
+use std::num::NonZeroU64;
 use std::sync::atomic::{AtomicU64, AtomicUsize, Ordering};
 
 use bytes::Bytes;
@@ -39,6 +40,8 @@ pub(crate) struct Rerouting {
     /// How many tenants have waiting commands. Usually 0, and then no lock is needed.
     tenants: AtomicUsize,
     queues: Mutex<Queues>,
+    /// How many commands were refused at least once.
+    refusals: AtomicU64,
     /// The version of the ranges at which no command for an older range was left.
     pub(crate) settled_version: AtomicU64,
     /// Notified when a command begins to wait.
@@ -84,11 +87,14 @@ impl Rerouting {
             && self.queues.lock().by_tenant.contains_key(&tenant)
     }
 
-    /// Whether commands of the tenant wait that a shard refused.
-    pub(crate) fn has_refused(&self, tenant: TenantId) -> bool {
+    /// Whether a refused command of the tenant waits that was submitted before this one.
+    pub(crate) fn has_earlier(&self, tenant: TenantId, command: &WaitingCommand) -> bool {
         let queues = self.queues.lock();
-        let queue = queues.by_tenant.get(&tenant);
-        queue.is_some_and(|queue| !queue.refused.is_empty())
+        let first = queues
+            .by_tenant
+            .get(&tenant)
+            .and_then(|queue| queue.refused.front());
+        first.is_some_and(|first| first.position() < command.position())
     }
 
     /// Notes that commands of these scopes fail. The proposer must still be locked and have them, so that a waiting command
@@ -121,10 +127,12 @@ impl Rerouting {
     pub(crate) fn add_refused(
         &self,
         tenant: TenantId,
-        responder: Responder,
+        mut responder: Responder,
         command: Bytes,
         refused_by: RefusedBy,
     ) {
+        let next = || NonZeroU64::MIN.saturating_add(self.refusals.fetch_add(1, Ordering::Relaxed));
+        responder.refusal_number.get_or_insert_with(next);
         // The disk was checked when the command was first submitted.
         let submission = Submission::new(command, DiskUse::Frees);
         self.add(
@@ -156,7 +164,10 @@ impl Rerouting {
             }));
         }
         queue.bytes += bytes;
-        queue.queue_of(&command).push_back(command);
+        match command.refused_by {
+            Some(_) => queue.insert_refused(command),
+            None => queue.new.push_back(command),
+        }
         drop(queues);
         self.added.notify_one();
     }
@@ -216,7 +227,10 @@ impl Rerouting {
         }
         let queue = self.queue(&mut queues, tenant);
         queue.bytes += command.bytes();
-        queue.queue_of(&command).push_front(command);
+        match command.refused_by {
+            Some(_) => queue.insert_refused(command),
+            None => queue.new.push_front(command),
+        }
     }
 
     /// Answers all waiting commands, and all later ones, with this error.
@@ -236,11 +250,12 @@ impl Rerouting {
 }
 
 impl TenantQueue {
-    fn queue_of(&mut self, command: &WaitingCommand) -> &mut VecDeque<WaitingCommand> {
-        match command.refused_by {
-            Some(_) => &mut self.refused,
-            None => &mut self.new,
-        }
+    /// After two splits in a row, the second shard may refuse a command later than the first refuses its successors.
+    fn insert_refused(&mut self, command: WaitingCommand) {
+        let at = self
+            .refused
+            .partition_point(|one| one.position() < command.position());
+        self.refused.insert(at, command);
     }
 }
 
@@ -252,6 +267,11 @@ impl WaitingCommand {
             refused_by,
             since: Instant::now(),
         }
+    }
+
+    /// Orders refused commands as they were submitted. All others come after them.
+    fn position(&self) -> NonZeroU64 {
+        self.responder.refusal_number.unwrap_or(NonZeroU64::MAX)
     }
 
     const fn bytes(&self) -> usize {
@@ -276,6 +296,32 @@ mod tests {
         rerouting.end(&ProposeError::Closed);
         rerouting.put_back(tenant, command);
         assert_eq!(proposal.now_or_never(), Some(Err(ProposeError::Closed)));
+    }
+
+    #[test]
+    fn a_command_that_is_refused_again_stays_before_its_successors() {
+        let (rerouting, tenant) = (Rerouting::default(), TenantId::from_bytes([7; 16]));
+        let refuse = |responder, command: &Bytes, shard| {
+            rerouting.add_refused(
+                tenant,
+                responder,
+                command.clone(),
+                (ShardId::from_u64(shard), 1),
+            );
+        };
+        let responder = || Responder::new(Some(Vec::new()), &Fence::new()).0;
+        let commands = ["first", "second", "third"].map(Bytes::from);
+        refuse(responder(), &commands[0], 1);
+        let first = rerouting.next(tenant).unwrap();
+        refuse(responder(), &commands[1], 1);
+        refuse(responder(), &commands[2], 1);
+        let second = rerouting.next(tenant).unwrap();
+        assert!(!rerouting.has_earlier(tenant, &second));
+        refuse(first.responder, &commands[0], 2);
+        assert!(rerouting.has_earlier(tenant, &second));
+        rerouting.put_back(tenant, second);
+        let waiting = rerouting.take_all(tenant).map(|one| one.submission.command);
+        assert_eq!(Vec::from_iter(waiting), commands);
     }
 
     /// A removed replica fails its commands without a warning, and the next ones look for another shard.

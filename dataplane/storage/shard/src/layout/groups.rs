@@ -31,13 +31,13 @@ impl From<Slot> for PlacementGroup {
     }
 }
 
-/// A set of placement groups. It has a fixed size, because each member tells all others of two such sets.
+/// A set of placement groups. It has a fixed size, because each member tells all others of one.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
 pub struct PlacementGroups {
     /// The groups that are slots.
     pub slots: Slots,
-    /// The slots of the separated tenants. Two in one slot are not told apart, which can only delay a move or cost a
-    /// reconnect. Where a slot has none, this equals `slots`: so a tenant is still in the set when it becomes separated.
+    /// The slots of the separated tenants. Two in one slot are not told apart, which can only delay a
+    /// hand-over. Where a slot has none, this equals `slots`: so a tenant is still in the set when it becomes separated.
     pub separated: Slots,
 }
 

@@ -57,11 +57,8 @@ pub struct NodePlacement {
     pub node: NodeId,
     /// `None`: it shares a zone with no other node.
     pub zone: Option<Zone>,
-    /// Whether it only serves devices, and loses its disk when it stops. Such a node serves all slots. It never has a
-    /// replica.
+    /// Whether it only serves devices, and loses its disk when it stops. It never has a replica.
     pub is_ephemeral: bool,
-    /// The stores that it uses without a replica. It must not have their roles.
-    pub remote_stores: Vec<StoreKind>,
     /// The only tenant that it has. `None`: it is a common node, which has slices.
     pub dedicated_to: Option<TenantId>,
     /// Whether it belongs to the cluster.
@@ -72,32 +69,28 @@ pub struct NodePlacement {
     pub roles: Vec<Role>,
     /// Whether it should lead ranges. Use `false` if it is slow, or its disk is slow or full.
     pub may_lead: bool,
-    /// Whether it keeps the ranges that the layout wants it to lead. A node of 0.5.0 would hand them back.
-    pub leads_by_layout: bool,
-    /// The groups for which it has all that it needs to serve devices and to lead.
+    /// Whether it runs 0.5.0. It needs all its replicas to serve devices then, and balances leaders by another rule.
+    pub is_of_last_release: bool,
+    /// The groups that it can serve, and whose replicas it has if it should.
     pub ready: PlacementGroups,
-    /// The groups whose replicas it still uses. They stay, also if it should not have them any more.
-    pub in_use: PlacementGroups,
     /// The slots that other nodes have in its place.
     pub reassignments: Reassignments,
 }
 
 impl NodePlacement {
-    /// A node that answers, may do everything, and can give up any replica at once.
+    /// A node that answers, and may do everything.
     pub fn active(node: NodeId) -> Self {
         Self {
             node,
             zone: None,
             is_ephemeral: false,
-            remote_stores: Vec::new(),
             dedicated_to: None,
             state: PlacementState::Active,
             is_reachable: true,
             roles: Role::ALL.to_vec(),
             may_lead: true,
-            leads_by_layout: true,
+            is_of_last_release: false,
             ready: PlacementGroups::ALL,
-            in_use: PlacementGroups::NONE,
             reassignments: Reassignments::default(),
         }
     }
@@ -106,7 +99,6 @@ impl NodePlacement {
     pub fn ephemeral(node: NodeId) -> Self {
         Self {
             is_ephemeral: true,
-            remote_stores: StoreKind::ALL.to_vec(),
             roles: vec![Role::Devices],
             ..Self::active(node)
         }
@@ -117,9 +109,9 @@ impl NodePlacement {
         self.state == PlacementState::Active && !self.is_ephemeral && self.roles.contains(&role)
     }
 
-    /// Whether it can have replicas of this store.
+    /// Whether it can have replicas of this store. Routes are small, so each role of a store brings them along.
     pub fn keeps(&self, kind: StoreKind) -> bool {
-        !self.remote_stores.contains(&kind)
+        !self.is_ephemeral && (kind == StoreKind::Dist || self.roles.contains(&kind.into()))
     }
 
     /// Whether it is an ephemeral node that should serve devices.
@@ -127,15 +119,12 @@ impl NodePlacement {
         self.state == PlacementState::Active && self.is_ephemeral
     }
 
-    /// Whether the two can reassign slots to each other: they are common nodes with the same roles, and serve no devices. A node
-    /// that served devices would have to keep its replicas, or disconnect them.
+    /// Whether the two can reassign slots to each other: they are common nodes that store, and have the same roles.
     pub(crate) fn is_peer_of(&self, other: &Self) -> bool {
-        let only_stores = |one: &Self| {
-            one.dedicated_to.is_none()
-                && !one.roles.contains(&Role::Devices)
-                && Role::STORES.iter().any(|role| one.takes(*role))
+        let stores = |one: &Self| {
+            one.dedicated_to.is_none() && Role::STORES.iter().any(|role| one.takes(*role))
         };
-        only_stores(self) && only_stores(other) && self.roles == other.roles
+        stores(self) && stores(other) && self.roles == other.roles
     }
 
     pub(super) fn is_permanent_member(&self) -> bool {

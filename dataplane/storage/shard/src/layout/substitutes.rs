@@ -142,7 +142,7 @@ mod tests {
     }
 
     #[test]
-    fn a_substitute_takes_the_place_of_its_owner_in_one_slot_and_devices_stay() {
+    fn a_substitute_takes_the_place_of_its_owner_in_one_slot() {
         let mut placements = placements();
         let before = Layout::new(placements.clone());
         let mut expected = holders(&placements);
@@ -155,7 +155,6 @@ mod tests {
         assert_eq!(after.holder(owner, SLOT), Some(to));
         assert_eq!(after.holder(to, SLOT), None);
         for slot in Slot::all() {
-            assert_eq!(after.servers(slot), before.servers(slot));
             for one in after.placements() {
                 let has_changed = after.should_have(one, slot) != before.should_have(one, slot);
                 assert_eq!(has_changed, slot == SLOT && [owner, to].contains(&one.node));

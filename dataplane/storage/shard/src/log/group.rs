@@ -80,7 +80,7 @@ impl GroupLog {
         self.memory.lock().sizes.index_before_last(bytes)
     }
 
-    /// Sets the proposer that is told when its batches are on disk.
+    /// Sets the proposer that is told when its batches are on disk. Any other one waits for their commit.
     pub(crate) fn set_proposer(&self, proposer: Arc<WrittenBatches>) {
         self.memory.set_proposer(proposer);
     }

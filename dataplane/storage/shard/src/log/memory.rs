@@ -3,7 +3,7 @@
 use std::collections::VecDeque;
 use std::io;
 use std::ops::Range;
-use std::sync::{Arc, OnceLock};
+use std::sync::Arc;
 
 use openraft::EntryPayload;
 use parking_lot::{Mutex, MutexGuard};
@@ -17,7 +17,7 @@ use crate::log::written::WrittenBatches;
 pub(super) struct LogMemory {
     state: Mutex<State>,
     /// The proposer that is told when its batches are on disk.
-    proposer: OnceLock<Arc<WrittenBatches>>,
+    proposer: Mutex<Option<Arc<WrittenBatches>>>,
 }
 
 #[derive(Debug, Default)]
@@ -46,7 +46,7 @@ impl LogMemory {
     pub(super) const fn new(state: State) -> Self {
         Self {
             state: Mutex::new(state),
-            proposer: OnceLock::new(),
+            proposer: Mutex::new(None),
         }
     }
 
@@ -56,8 +56,7 @@ impl LogMemory {
 
     /// Sets the proposer that is told when its batches are on disk.
     pub(super) fn set_proposer(&self, proposer: Arc<WrittenBatches>) {
-        // This is called only once for each log.
-        drop(self.proposer.set(proposer));
+        *self.proposer.lock() = Some(proposer);
     }
 
     /// The writer calls this when entries that were queued in `epoch` are on disk.
@@ -70,7 +69,7 @@ impl LogMemory {
                 state.check_invariants();
             }
         }
-        if let Some(proposer) = self.proposer.get() {
+        if let Some(proposer) = &*self.proposer.lock() {
             proposer.note_written(entries);
         }
     }

@@ -1,17 +1,17 @@
-//! What a replica tells nodes without a replica about its commits.
+//! What a replica tells the nodes about its commits.
 //!
-//! While the cluster has such nodes, each replica keeps its last notices in memory, by log index. A node asks for those
+//! In a cluster, each replica keeps its last notices in memory, by log index. A node asks for those
 //! after the index that it has reached, so it can go on with another replica. If they are not kept any more, it is told
 //! that notices are lost, and reads again whatever they would have told it.
 
-use std::collections::{BTreeSet, VecDeque};
+use std::collections::VecDeque;
 use std::pin::pin;
 use std::sync::Arc;
 
 use bytes::Bytes;
 use parking_lot::Mutex;
 use smallvec::SmallVec;
-use tessera_tenancy::{NodeId, TenantId};
+use tessera_tenancy::NodeId;
 use tokio::sync::Notify;
 
 use crate::machine::interests::{Subject, SubjectFilter};
@@ -22,7 +22,7 @@ pub(crate) const KEPT_BYTES_MAX: usize = 8 * 1024 * 1024;
 /// What a kept notice costs in addition to its bytes.
 const NOTICE_OVERHEAD: usize = 96;
 
-/// Takes the notices of a store on a node that has no replica of it. The calls about one key come in the order of the log,
+/// Takes the notices of a store on a node of a cluster. The calls about one key come in the order of the log,
 /// also across splits. A query that begins during or after a call sees the commits that it tells of.
 pub trait Watcher: Send + Sync + 'static {
     /// The next notices for this node from the range with these keys. After a change of the leader, the last ones may come again.
@@ -33,19 +33,9 @@ pub trait Watcher: Send + Sync + 'static {
     fn note_lost(&self, keys: &KeyRange, summary: Option<&[u8]>);
 }
 
-/// For whom a replica keeps notices.
-#[derive(Debug, Clone, PartialEq, Eq)]
-pub(crate) struct Audience {
-    /// These nodes need only the notices of partitions.
-    pub(crate) with_replicas: Arc<BTreeSet<NodeId>>,
-    /// There are other nodes, which need those of all tenants.
-    pub(crate) has_others: bool,
-}
-
 /// The notices of one commit.
-#[derive(Debug)]
+#[derive(Debug, Default)]
 pub struct NewNotices {
-    audience: Audience,
     notices: Vec<(Recipients, Bytes)>,
 }
 
@@ -72,16 +62,6 @@ impl Recipients {
 }
 
 impl NewNotices {
-    /// Whether any node may want the notices of a tenant or a partition.
-    pub fn is_watched(&self, tenant: TenantId) -> bool {
-        self.audience.has_others || tenant.is_partition()
-    }
-
-    /// Whether this node may want them.
-    pub fn is_watcher(&self, node: NodeId, tenant: TenantId) -> bool {
-        tenant.is_partition() || !self.audience.with_replicas.contains(&node)
-    }
-
     /// Leaves a notice for one node.
     pub fn add_for(&mut self, node: NodeId, notice: Bytes) {
         self.notices.push((Recipients::One(node), notice));
@@ -115,14 +95,13 @@ pub(crate) struct Notices {
 
 #[derive(Debug)]
 struct Kept {
-    /// `None`: nobody needs any.
-    audience: Option<Audience>,
     /// Readers see the log up to this index.
     visible: u64,
     /// All notices after this index are kept.
     complete_after: u64,
     notices: VecDeque<KeptNotice>,
     bytes: usize,
+    /// 0: nobody needs any.
     bytes_max: usize,
 }
 
@@ -145,12 +124,11 @@ impl Notices {
     /// For a replica whose readers see the log up to this index.
     pub(crate) fn new(visible: u64) -> Self {
         let kept = Kept {
-            audience: None,
             visible,
             complete_after: visible,
             notices: VecDeque::new(),
             bytes: 0,
-            bytes_max: KEPT_BYTES_MAX,
+            bytes_max: 0,
         };
         Self {
             kept: Mutex::new(kept),
@@ -158,27 +136,21 @@ impl Notices {
         }
     }
 
-    /// Keeps notices for these nodes. `None`: for no node.
-    pub(crate) fn keep_for(&self, audience: Option<Audience>, bytes_max: usize) {
-        let mut kept = self.kept.lock();
-        kept.bytes_max = bytes_max;
-        self.set_audience(&mut kept, audience);
+    /// From now on, notices are kept.
+    pub(crate) fn keep(&self, bytes_max: usize) {
+        self.kept.lock().bytes_max = bytes_max;
     }
 
     /// Begins the notices of a commit. `None`: nobody needs them.
     pub(crate) fn begin(&self) -> Option<NewNotices> {
-        Some(NewNotices {
-            audience: self.kept.lock().audience.clone()?,
-            notices: Vec::new(),
-        })
+        (self.kept.lock().bytes_max > 0).then(NewNotices::default)
     }
 
     /// Readers see the log up to `index`. `None`: nobody has noted what has changed since the last call.
     pub(crate) fn publish(&self, index: u64, new: Option<NewNotices>) {
         let mut kept = self.kept.lock();
         kept.visible = index;
-        let has_others = kept.audience.as_ref().is_some_and(|all| all.has_others);
-        match new.filter(|new| new.audience.has_others || !has_others) {
+        match new {
             Some(new) => kept.add(new),
             None => (kept.complete_after, kept.notices, kept.bytes) = (index, VecDeque::new(), 0),
         }
@@ -217,25 +189,14 @@ impl Notices {
         }
     }
 
-    /// The notices for a node after an index. `None` as `after`: it has had none. From now on, notices are kept.
+    /// The notices for a node after an index. `None` as `after`: it has had none.
     pub(crate) fn page(
         &self,
         node: NodeId,
         interests: &SubjectFilter,
         after: Option<u64>,
     ) -> NoticePage {
-        let mut kept = self.kept.lock();
-        let known = kept.audience.as_ref();
-        if known.is_none_or(|known| !known.has_others && !known.with_replicas.contains(&node)) {
-            let with_replicas = known.map(|known| Arc::clone(&known.with_replicas));
-            self.set_audience(
-                &mut kept,
-                Some(Audience {
-                    with_replicas: with_replicas.unwrap_or_default(),
-                    has_others: true,
-                }),
-            );
-        }
+        let kept = self.kept.lock();
         let index = kept.visible.max(after.unwrap_or(0));
         let notices = after.filter(|after| *after >= kept.complete_after);
         let notices = notices.map(|after| {
@@ -245,16 +206,6 @@ impl Notices {
             own.map(|one| one.notice.clone()).collect()
         });
         NoticePage { index, notices }
-    }
-
-    fn set_audience(&self, kept: &mut Kept, audience: Option<Audience>) {
-        let has_others = |audience: &Option<Audience>| audience.as_ref().map(|all| all.has_others);
-        if has_others(&kept.audience) == Some(false) && has_others(&audience) == Some(true) {
-            // Only the notices of partitions were kept so far.
-            kept.complete_after = kept.visible;
-            self.changed.notify_waiters();
-        }
-        kept.audience = audience;
     }
 }
 
@@ -299,6 +250,7 @@ mod tests {
     #[test]
     fn a_node_gets_its_own_notices_and_those_for_all_after_its_index() {
         let notices = Notices::new(4);
+        notices.keep(KEPT_BYTES_MAX);
         assert_eq!(notices.page(NODE, &SubjectFilter::ALL, None).notices, None);
         commit(&notices, 5, Some(NODE), b"a");
         commit(&notices, 6, Some(NodeId(8)), b"b");
@@ -309,25 +261,22 @@ mod tests {
     }
 
     #[test]
-    fn a_waiting_watch_is_woken_when_the_first_node_without_replicas_outdates_its_position() {
+    fn a_waiting_watch_is_woken_when_its_position_is_outdated() {
         let notices = Notices::new(4);
-        let audience = |has_others| Audience {
-            with_replicas: Arc::new([NODE].into()),
-            has_others,
-        };
-        notices.keep_for(Some(audience(false)), KEPT_BYTES_MAX);
+        notices.keep(KEPT_BYTES_MAX);
         commit(&notices, 5, Some(NodeId(8)), b"a");
         let mut waiting = pin!(notices.until_changed(5, 4));
         assert_eq!(waiting.as_mut().now_or_never(), None);
-        notices.keep_for(Some(audience(true)), KEPT_BYTES_MAX);
+        notices.publish(5, None);
         assert_eq!(waiting.now_or_never(), Some(()));
     }
 
     #[test]
-    fn notices_are_lost_if_nobody_watched_or_newer_ones_need_their_memory() {
+    fn notices_are_lost_if_they_were_not_kept_or_newer_ones_need_their_memory() {
         let notices = Notices::new(4);
         commit(&notices, 5, None, b"a");
         assert_eq!(after(&notices, 4), (5, None));
+        notices.keep(KEPT_BYTES_MAX);
         commit(&notices, 6, None, &vec![0; KEPT_BYTES_MAX / 2]);
         commit(&notices, 7, Some(NodeId(8)), &vec![0; KEPT_BYTES_MAX / 2]);
         assert_eq!(after(&notices, 5), (7, None));

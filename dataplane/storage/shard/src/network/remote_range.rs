@@ -42,7 +42,7 @@ impl StoreLink {
     }
 }
 
-/// One range on other nodes. All of this is a hint: if it is wrong, a request is refused and sent again.
+/// One range as a gateway knows it. All of this is a hint: if it is wrong, a request is refused and sent again.
 #[derive(Debug)]
 pub(crate) struct RemoteRange {
     pub(crate) link: StoreLink,
@@ -114,6 +114,10 @@ impl RemoteRange {
 
     pub(crate) fn leader(&self) -> Option<NodeId> {
         *self.leader.borrow_watched()
+    }
+
+    pub(crate) fn is_led_here(&self) -> bool {
+        self.leader() == Some(self.link.node_link.node)
     }
 
     pub(crate) fn leaders(&self) -> watched::Receiver<Option<NodeId>> {

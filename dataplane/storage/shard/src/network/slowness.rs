@@ -10,8 +10,7 @@ use parking_lot::Mutex;
 use tessera_tenancy::NodeId;
 use tokio::time::{Instant, sleep_until};
 
-use crate::layout::spread::Layouts;
-use crate::layout::{Layout, NODES_PER_SLICE};
+use crate::layout::{Layout, Layouts, NODES_PER_SLICE};
 use crate::network::link::{CallError, NodeLink};
 use crate::range::{ShardId, StoreKind};
 use crate::transport::TransportError;

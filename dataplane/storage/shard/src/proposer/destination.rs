@@ -4,12 +4,13 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use openraft::async_runtime::watch::WatchReceiver as _;
+use parking_lot::Mutex;
 use tessera_tenancy::NodeId;
 
 use crate::commands::batch::EncodedBatch;
 use crate::commands::submission::DiskUse;
 use crate::disk::space::SharedDiskGauge;
-use crate::log::WrittenBatches;
+use crate::log::{GroupLog, WrittenBatches};
 use crate::network::link::GroupLink;
 use crate::network::remote_range::RemoteRange;
 use crate::raft::{NewLeaders, Raft};
@@ -25,7 +26,14 @@ pub(super) enum Destination {
         written: Arc<WrittenBatches>,
         gauge: SharedDiskGauge,
     },
-    Remote(Arc<RemoteRange>),
+    /// That of a gateway.
+    Remote {
+        range: Arc<RemoteRange>,
+        /// Set while this node has a replica.
+        raft: Mutex<Option<Raft>>,
+        written: Arc<WrittenBatches>,
+        gauge: SharedDiskGauge,
+    },
 }
 
 /// Tells of the leaders of a group.
@@ -38,7 +46,7 @@ impl Destination {
     pub(super) fn extent(&self) -> Extent {
         match self {
             Self::Replica { link, .. } => link.group.extent(),
-            Self::Remote(range) => range.extent(),
+            Self::Remote { range, .. } => range.extent(),
         }
     }
 
@@ -46,37 +54,57 @@ impl Destination {
     pub(super) fn take_disk(&self, disk_use: DiskUse, bytes: usize) -> bool {
         match self {
             Self::Replica { gauge, .. } => gauge.take(disk_use, bytes),
-            Self::Remote(range) => range.disk().allows(disk_use),
+            Self::Remote { range, gauge, .. } if range.is_led_here() => gauge.take(disk_use, bytes),
+            Self::Remote { range, .. } => range.disk().allows(disk_use),
         }
     }
 
     /// Whether this node's log is still writing the batch with this number.
     pub(super) fn is_writing(&self, number: u64) -> bool {
         match self {
-            Self::Replica { written, .. } => written.is_behind(number),
-            Self::Remote(_) => false,
+            Self::Replica { written, .. } | Self::Remote { written, .. } => {
+                written.is_behind(number)
+            }
         }
     }
 
     /// This node's Raft of the group, if it has a replica.
-    pub(super) const fn raft(&self) -> Option<&Raft> {
+    pub(super) fn raft(&self) -> Option<Raft> {
         match self {
-            Self::Replica { raft, .. } => Some(raft),
-            Self::Remote(_) => None,
+            Self::Replica { raft, .. } => Some(raft.clone()),
+            Self::Remote { raft, .. } => raft.lock().clone(),
+        }
+    }
+
+    pub(super) const fn is_replica(&self) -> bool {
+        matches!(self, Self::Replica { .. })
+    }
+
+    pub(super) fn set_own_replica(&self, replica: Option<(&Raft, &GroupLog)>) {
+        if let Self::Remote { raft, written, .. } = self {
+            replica.inspect(|(_, log)| log.set_proposer(Arc::clone(written)));
+            *raft.lock() = replica.map(|(raft, _)| raft.clone());
+        }
+    }
+
+    /// This node's Raft has applied a batch at this log index. Later reads must show it.
+    pub(super) fn note_applied(&self, index: u64) {
+        if let Self::Remote { range, .. } = self {
+            range.note_seen(index);
         }
     }
 
     pub(super) fn leader(&self) -> Option<NodeId> {
         match self {
             Self::Replica { raft, .. } => raft.leader(),
-            Self::Remote(range) => range.leader(),
+            Self::Remote { range, .. } => range.leader(),
         }
     }
 
     pub(super) fn leaders(&self) -> Leaders {
         match self {
             Self::Replica { raft, .. } => Leaders::Replica(raft.new_leaders()),
-            Self::Remote(range) => Leaders::Remote(range.leaders()),
+            Self::Remote { range, .. } => Leaders::Remote(range.leaders()),
         }
     }
 
@@ -98,13 +126,13 @@ impl Destination {
                 let proposed = link.call::<Proposed>(to, &request, within).await;
                 proposed.map_or_default(|proposed| proposed.outcomes)
             }
-            (Self::Remote(range), _) => range.propose(to, &batches, timing, within).await,
+            (Self::Remote { range, .. }, _) => range.propose(to, &batches, timing, within).await,
         }
     }
 
     /// The group has refused a batch because its range was split. A replica learns of that from its log.
     pub(super) fn note_moved(&self) {
-        if let Self::Remote(range) = self {
+        if let Self::Remote { range, .. } = self {
             range.link.map_outdated.notify_one();
         }
     }

@@ -1,4 +1,4 @@
-//! Whether a batch lingers, which is to wait for more commands, and for the [pace](crate::commands::pace) of its leader.
+//! Whether a batch lingers, which is to wait for more commands, and for the [pace](crate::proposer::pace) of its leader.
 //!
 //! That is worth it while commands arrive all the time. It would only slow callers down who wait for each answer before they
 //! send more. Their commands all arrive at the start of a wait. If that happens again and again, batches do not wait for a while.
@@ -7,7 +7,7 @@ use std::time::Duration;
 
 use tokio::time::Instant;
 
-use crate::commands::pace::PERIOD;
+use crate::proposer::pace::PERIOD;
 use crate::wire::BatchTiming;
 
 /// A batch for another node is formed so long after the response to the one before it. With the delay of timers and the way
@@ -20,8 +20,10 @@ const CREDIT_FIRST: u8 = 4;
 /// A useful one adds this. Commands come at random, so most waits of a steady load may still have only one.
 const CREDIT_OF_USEFUL: u8 = 7;
 const CREDIT_MAX: u8 = 32;
-/// Without credit, lingering is tried again after this time.
-const PAUSE: Duration = Duration::from_millis(500);
+/// Without credit, lingering is tried again after so many batches. So under 1 % of them wait in vain.
+const PAUSE_BATCHES: u16 = 128 * CREDIT_FIRST as u16;
+/// A new proposer tries it sooner.
+const FIRST_PAUSE_BATCHES: u16 = 128;
 
 /// Decides when the next batch is formed.
 #[derive(Debug, Clone)]
@@ -45,13 +47,15 @@ struct Arrivals {
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 enum Mode {
     Waiting { credit: u8 },
-    Paused { until: Instant },
+    Paused { batches_left: u16 },
 }
 
 impl Linger {
-    pub(super) fn new(now: Instant) -> Self {
+    pub(super) const fn new(now: Instant) -> Self {
         Self {
-            mode: Mode::Paused { until: now + PAUSE },
+            mode: Mode::Paused {
+                batches_left: FIRST_PAUSE_BATCHES,
+            },
             formed_at: now,
             arrivals: None,
             responded_at: None,
@@ -64,7 +68,7 @@ impl Linger {
             return;
         }
         let since_batch = now - self.formed_at;
-        if matches!(self.mode, Mode::Paused { until } if until <= now && since_batch < PERIOD) {
+        if self.mode == (Mode::Paused { batches_left: 0 }) && since_batch < PERIOD {
             self.mode = Mode::Waiting {
                 credit: CREDIT_FIRST,
             };
@@ -94,6 +98,9 @@ impl Linger {
     pub(super) fn note_batch(&mut self, now: Instant) -> BatchTiming {
         let has_waited = self.wait_until().is_none_or(|due| due <= now);
         self.formed_at = now;
+        if let Mode::Paused { batches_left } = &mut self.mode {
+            *batches_left = batches_left.saturating_sub(1);
+        }
         let arrivals = self
             .arrivals
             .take()
@@ -107,7 +114,9 @@ impl Linger {
             _ if is_useful => Mode::Waiting {
                 credit: CREDIT_MAX.min(credit + CREDIT_OF_USEFUL),
             },
-            ..=1 => Mode::Paused { until: now + PAUSE },
+            ..=1 => Mode::Paused {
+                batches_left: PAUSE_BATCHES,
+            },
             _ => Mode::Waiting { credit: credit - 1 },
         };
         BatchTiming::Paced

@@ -21,8 +21,7 @@ use crate::wire::{BatchTiming, ForwardOutcome};
 
 /// What a proposer needs to run.
 pub(crate) struct ProposerContext {
-    /// This node, if batches for it go straight to its replica.
-    own_replica: Option<NodeId>,
+    node: NodeId,
     clock: Clock,
     level: KnownLevel,
     /// No batch is formed before this clock is set.
@@ -61,9 +60,9 @@ impl Proposer {
     }
 
     async fn run_until_ended(self: &Arc<Self>, context: &ProposerContext) {
-        let mut target = match self.destination.raft() {
-            Some(_) => Target::Local,
-            None => Target::Unknown(Instant::now()),
+        let mut target = match self.destination.is_replica() {
+            true => Target::Local,
+            false => Target::Unknown(Instant::now()),
         };
         let mut new_leaders = self.destination.leaders();
         let mut following = pin!(self.follow_leaders(self.destination.leaders()));
@@ -112,7 +111,10 @@ impl Proposer {
             self.wake.notify_one();
             self.rerouting.new_leader.notify_waiters();
             leader = leaders.next_but(leader).await;
-            self.figures.note_leader_change();
+            // The gateway's proposer hears of the same change.
+            if self.destination.is_replica() {
+                self.figures.note_leader_change();
+            }
         }
     }
 
@@ -346,7 +348,7 @@ impl Proposer {
 impl ProposerContext {
     pub(crate) fn new(options: &EngineOptions) -> Self {
         Self {
-            own_replica: Some(options.node),
+            node: options.node,
             clock: Arc::clone(&options.clock),
             level: options.level.clone(),
             // The clock of a node that is alone is set before it serves, and its stores may propose while they open.
@@ -356,13 +358,6 @@ impl ProposerContext {
                 .and_then(|_| options.cluster_clock.clone()),
             forward_timeout: options.timing.disk_answer_max(),
             retry_delay: options.timing.heartbeat / 2,
-        }
-    }
-
-    pub(crate) fn without_replica(options: &EngineOptions) -> Self {
-        Self {
-            own_replica: None,
-            ..Self::new(options)
         }
     }
 
@@ -381,10 +376,8 @@ impl ProposerContext {
     /// The next target if `leader` is said to lead. Never the target that has just failed.
     fn target(&self, leader: Option<u64>, from: Target) -> Target {
         match leader.map(NodeId) {
-            Some(leader) if Some(leader) == self.own_replica && from != Target::Local => {
-                Target::Local
-            }
-            Some(leader) if Some(leader) != self.own_replica && from != Target::Remote(leader) => {
+            Some(leader) if leader == self.node && from != Target::Local => Target::Local,
+            Some(leader) if leader != self.node && from != Target::Remote(leader) => {
                 Target::Remote(leader)
             }
             Some(_) | None => Target::Unknown(Instant::now() + self.retry_delay),

@@ -6,9 +6,9 @@ use openraft::error::ClientWriteError;
 use tokio::sync::oneshot;
 
 use crate::commands::batch::EncodedBatch;
-use crate::commands::pace::{Write, write_all};
 use crate::error::ProposeError;
 use crate::log::raft_types::{OnComplete, WriteResult};
+use crate::proposer::pace::{Write, write_all};
 use crate::proposer::{Proposer, Redirect};
 use crate::raft::{Raft, RunToCompletion};
 use crate::wire::{BatchTiming, ForwardOutcome};
@@ -16,9 +16,9 @@ use crate::wire::{BatchTiming, ForwardOutcome};
 impl Proposer {
     /// Proposes the batches that are not sent yet.
     pub(super) async fn write_own(self: &Arc<Self>) {
-        // A node without a replica never leads.
         let Some(raft) = self.destination.raft() else {
-            return;
+            self.queue.lock().redirect = Some(Redirect(None));
+            return self.wake.notify_one();
         };
         let (unsent, timing) = {
             let mut queue = self.queue.lock();
@@ -87,31 +87,43 @@ impl SentBatch {
     /// Called when the batch is applied, or when Raft refuses it.
     fn complete(mut self, result: WriteResult) {
         self.is_answered = true;
+        if let Ok(response) = &result {
+            self.proposer
+                .destination
+                .note_applied(response.log_id.index);
+        }
         match outcome(result) {
             ForwardOutcome::Reply(reply) => self.proposer.handle_reply(self.number, reply),
-            ForwardOutcome::NotLeader(leader) => {
-                let mut queue = self.proposer.queue.lock();
-                queue.in_flight.set_unsent(self.number);
-                queue.redirect = Some(Redirect(leader));
-            }
+            ForwardOutcome::NotLeader(leader) => self.redirect(leader),
             ForwardOutcome::Ended => {}
         }
         if !self.proposer.queue.lock().awaits_commands() {
             self.proposer.wake.notify_one();
         }
     }
+
+    fn redirect(&self, leader: Option<u64>) {
+        let mut queue = self.proposer.queue.lock();
+        queue.in_flight.set_unsent(self.number);
+        queue.redirect = Some(Redirect(leader));
+    }
 }
 
 impl Drop for SentBatch {
     /// Raft has stopped and dropped the batch.
     fn drop(&mut self) {
-        if !self.is_answered {
-            let is_fenced = self.proposer.fence.is_tripped();
-            self.proposer.end(if is_fenced {
-                &ProposeError::Fenced
-            } else {
-                &ProposeError::Closed
-            });
+        let proposer = &self.proposer;
+        match (self.is_answered, proposer.fence.is_tripped()) {
+            (true, _) => {}
+            (false, true) => proposer.end(&ProposeError::Fenced),
+            (false, false) if proposer.destination.is_replica() => {
+                proposer.end(&ProposeError::Closed);
+            }
+            // A gateway outlives the replica.
+            (false, false) => {
+                self.redirect(None);
+                proposer.wake.notify_one();
+            }
         }
     }
 }

@@ -1,6 +1,6 @@
 //! The map of ranges: which ones a store has, and who leads them.
 //!
-//! The node asks all nodes with replicas once a second, and sooner after a refusal. Where their reports overlap, the higher
+//! The node asks all permanent nodes once a second, and sooner after a refusal. Its own replicas tell it at once. Where reports overlap, the higher
 //! epoch wins. The leader is that of the highest term.
 
 use std::collections::BTreeSet;
@@ -11,12 +11,11 @@ use std::time::Duration;
 use futures_util::StreamExt as _;
 use futures_util::stream::FuturesUnordered;
 use tessera_tenancy::{NodeId, TenantId};
-use tokio::time::{sleep, timeout};
+use tokio::time::{Instant, sleep_until};
 
 use super::{RemoteStore, UsedRange};
 use crate::disk::space::{DiskRoom, DiskState};
 use crate::layout::Layout;
-use crate::layout::spread::Layouts;
 use crate::network::remote_range::StoreLink;
 use crate::range::slots::Slots;
 use crate::range::{KeyRange, ShardId};
@@ -27,40 +26,60 @@ use crate::wire::{RangeReport, RangeReports, RemoteRequest};
 const PAUSE_MAX: Duration = Duration::from_secs(1);
 /// The shortest one, which is used while a range has no leader that answers.
 const PAUSE_MIN: Duration = Duration::from_millis(50);
-/// How long a round waits for a node.
+/// How long a node may take to answer. No round waits for that.
 const ANSWER_WAIT_MAX: Duration = Duration::from_secs(1);
 
 /// Runs until the store is dropped.
-pub(super) async fn keep_current(store: Weak<RemoteStore>, link: StoreLink, layouts: Layouts) {
+pub(super) async fn keep_current(store: Weak<RemoteStore>, link: StoreLink) {
+    let link = &link;
+    let ask = |node: NodeId| async move {
+        let (shard, request) = (ShardId::from_u64(0), RemoteRequest::Ranges);
+        let reports = link.call::<RangeReports>(node, shard, request, ANSWER_WAIT_MAX);
+        (node, reports.await.ok())
+    };
+    let (mut asking, mut asked) = (FuturesUnordered::new(), BTreeSet::new());
+    // Those that have answered their last request.
+    let mut answering = BTreeSet::from([link.node_link.node]);
     loop {
-        let nodes = nodes_to_ask(&layouts.borrow());
-        let link = &link;
-        let ask = |node: NodeId| async move {
-            let (shard, request) = (ShardId::from_u64(0), RemoteRequest::Ranges);
-            let reports = link.call::<RangeReports>(node, shard, request, ANSWER_WAIT_MAX);
-            (node, reports.await.ok())
-        };
-        let mut asked: FuturesUnordered<_> = nodes.into_iter().map(ask).collect();
-        let mut answered = BTreeSet::new();
-        while let Some((node, reports)) = asked.next().await {
-            if let Some((store, reports)) = store.upgrade().zip(reports) {
-                store.merge(node, &reports);
-                answered.insert(node);
-            }
-        }
-        let Some(is_complete) = store.upgrade().map(|store| store.is_led_by(&answered)) else {
+        let Some(nodes) = store.upgrade().map(|store| store.nodes_to_ask()) else {
             return;
         };
-        sleep(PAUSE_MIN).await;
-        if is_complete {
-            let outdated = timeout(PAUSE_MAX - PAUSE_MIN, link.map_outdated.notified());
-            outdated.await.unwrap_or_default();
+        answering.retain(|node| nodes.contains(node) || *node == link.node_link.node);
+        asking.extend(
+            nodes
+                .into_iter()
+                .filter(|node| asked.insert(*node))
+                .map(ask),
+        );
+        let (began, mut is_outdated) = (Instant::now(), false);
+        loop {
+            let is_complete = store
+                .upgrade()
+                .is_some_and(|store| store.is_led_by(&answering));
+            let pause = if is_complete && !is_outdated {
+                PAUSE_MAX
+            } else {
+                PAUSE_MIN
+            };
+            tokio::select! {
+                biased;
+                Some((node, reports)) = asking.next() => {
+                    asked.remove(&node);
+                    answering.remove(&node);
+                    if let Some((store, reports)) = store.upgrade().zip(reports) {
+                        store.merge(node, &reports);
+                        answering.insert(node);
+                    }
+                }
+                () = link.map_outdated.notified(), if !is_outdated => is_outdated = true,
+                () = sleep_until(began + pause) => break,
+            }
         }
     }
 }
 
-/// The reachable nodes with replicas. All of them if none counts as reachable, as just after the start.
-fn nodes_to_ask(layout: &Layout) -> Vec<NodeId> {
+/// The reachable permanent nodes. All of them if none counts as reachable, as just after the start.
+fn reachable_in(layout: &Layout) -> BTreeSet<NodeId> {
     let is_any_reachable = layout.permanent_members().any(|one| one.is_reachable);
     let members = layout.permanent_members();
     let asked = members.filter(|one| one.is_reachable || !is_any_reachable);
@@ -68,6 +87,21 @@ fn nodes_to_ask(layout: &Layout) -> Vec<NodeId> {
 }
 
 impl RemoteStore {
+    /// Takes the report of this node.
+    pub(crate) fn note_own_replicas(&self, reports: &RangeReports, voters: BTreeSet<NodeId>) {
+        *self.own_voters.lock() = voters;
+        self.merge(self.setup.options.node, reports);
+    }
+
+    /// The voters of its own replicas are asked even if they seem to be down, because Raft may know better.
+    fn nodes_to_ask(&self) -> BTreeSet<NodeId> {
+        let layouts = self.setup.layouts.get();
+        let mut nodes = layouts.map_or_default(|layouts| reachable_in(&layouts.borrow()));
+        nodes.extend(self.own_voters.lock().iter());
+        nodes.remove(&self.setup.options.node);
+        nodes
+    }
+
     /// The range that has a tenant, with its keys and epoch at this moment.
     pub(crate) fn find(&self, tenant: TenantId) -> Option<(UsedRange, Extent)> {
         let (ranges, key) = (self.ranges.read(), tenant.as_bytes().as_slice());

@@ -19,7 +19,10 @@ use crate::wire::RemoteRequest;
 /// How long a replica may take to apply what its node has seen, before the watch goes to the leader.
 const WATCH_LAG_MAX: Duration = Duration::from_millis(100);
 
-/// The replicas that this node has of a store which it also uses remotely.
+/// A replica that lacks more entries of those that its node has seen is not read at all.
+const ENTRIES_BEHIND_MAX: u64 = 1_000;
+
+/// The replicas that this node has of a store.
 #[derive(Debug, Default)]
 pub(crate) struct OwnReplicas {
     groups: RwLock<BTreeMap<ShardId, Weak<Group>>>,
@@ -45,9 +48,14 @@ impl OwnReplicas {
 
     /// Whether the replica of a range shows its log up to an index. One that has applied nothing may lack rows from before
     /// a split.
-    pub(super) fn has_applied(&self, range: &RemoteRange, index: u64) -> bool {
+    pub(crate) fn has_applied(&self, range: &RemoteRange, index: u64) -> bool {
         self.of(range)
             .is_some_and(|group| group.notices.visible() >= index.max(1))
+    }
+
+    /// Whether it shows nearly all that this node has seen of a range.
+    pub(crate) fn is_recent(&self, range: &RemoteRange) -> bool {
+        self.has_applied(range, range.seen().saturating_sub(ENTRIES_BEHIND_MAX))
     }
 
     /// Whether it has lost none of the notices after an index.

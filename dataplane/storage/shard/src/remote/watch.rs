@@ -156,7 +156,7 @@ impl RemoteStore {
         caught_up.map_err(|_elapsed| ReadError::NotLeader { leader: None })
     }
 
-    /// A watch hears nothing of commits that have no notice for its node. So the leader is asked, unless the watch is far enough.
+    /// A watch hears nothing of commits that have no notice for its node. So a replica is asked, unless the watch is far enough.
     async fn until_caught_up(&self, key: &[u8], mut at_least: Option<u64>) -> u64 {
         let positions = &self.watch_positions;
         loop {
@@ -172,7 +172,13 @@ impl RemoteStore {
                 after: index,
                 at_least,
             };
-            match range.call_leader(request, ANSWER_WAIT_MAX).await {
+            let own = &self.own_replicas;
+            let is_here = at_least.is_some_and(|wanted| own.has_applied(&range, wanted));
+            let answer = match is_here && own.keeps_notices_after(&range, index) {
+                true => own.call(&range, request, ANSWER_WAIT_MAX).await,
+                false => range.call_leader(request, ANSWER_WAIT_MAX).await,
+            };
+            match answer {
                 Some(NoticesAfter::NoneUpTo(reached)) => {
                     range.note_seen(reached);
                     return reached;

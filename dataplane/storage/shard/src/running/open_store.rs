@@ -1,6 +1,7 @@
 //! An open store: it starts, creates and removes the replicas on this node, with their files and tasks.
 
 mod removal;
+mod report;
 mod tasks;
 
 use std::collections::{BTreeMap, BTreeSet};
@@ -14,6 +15,7 @@ use parking_lot::Mutex;
 use tokio::sync::Notify;
 use tokio::task::JoinHandle;
 
+use crate::commands::dedupe::second_sender;
 use crate::disk::Storage;
 use crate::disk::folder::stripe_path;
 use crate::disk::measure::MeasuredFile;
@@ -24,7 +26,6 @@ use crate::machine::StateMachine;
 use crate::options::EngineOptions;
 use crate::proposer::ProposerContext;
 use crate::range::{RangeRecord, STRIPES_MAX, ShardId, StoreKind};
-use crate::remote::RemoteStore;
 use crate::replica::{Replica, ReplicaSetup};
 use crate::running::replicas::Replicas;
 use crate::state::frozen_views::FrozenViews;
@@ -75,12 +76,12 @@ impl OpenStore {
         kind: StoreKind,
         records: Vec<RangeRecord>,
         make: MakeMachine,
-        remote: Option<Arc<RemoteStore>>,
+        has_gateway: bool,
     ) -> BoxFuture<'static, Result<Arc<Self>, OpenError>> {
         let store = Arc::new(Self {
             kind,
             make,
-            replicas: Arc::new(Replicas::open(&setup, kind, remote)),
+            replicas: Arc::new(Replicas::open(&setup, kind, has_gateway)),
             frozen: FrozenViews::default(),
             setup,
             creating: tokio::sync::Mutex::default(),
@@ -93,6 +94,7 @@ impl OpenStore {
                 store.shutdown().await;
                 return Err(error);
             }
+            store.tell_gateway();
             store.tasks.lock().background = tasks::start(&store);
             Ok(store)
         })
@@ -151,9 +153,6 @@ impl OpenStore {
         let _creating = self.creating.lock().await;
         if self.replicas.get(record.shard).is_some() {
             return Ok(());
-        }
-        if self.replicas.remote().is_some() {
-            return Err(Refusal::Unavailable);
         }
         let left = self.removed_at(record.shard);
         let left = left.map_err(|_failed| Refusal::Unavailable)?;
@@ -277,7 +276,18 @@ impl OpenStore {
         let stripe = self.stripe(record.stripe).await?;
         let machine = (self.make)(record.shard);
         let rerouting = Arc::clone(self.replicas.rerouting());
-        let replica = Replica::start(&self.setup, self.kind, stripe, record, machine, rerouting);
+        let sender = match self.replicas.gateway() {
+            Some(_) => second_sender(self.setup.options.node),
+            None => self.setup.options.node,
+        };
+        let replica = Replica::start(
+            &self.setup,
+            self.kind,
+            stripe,
+            record,
+            machine,
+            (rerouting, sender),
+        );
         Ok(Arc::new(replica.await?))
     }
 
@@ -336,7 +346,7 @@ impl OpenStore {
     pub(crate) async fn shutdown(&self) {
         // No replica may be created during and after the shutdown.
         let _creating = self.creating.lock().await;
-        if let Some(remote) = self.replicas.for_spread().remote() {
+        if let Some(remote) = self.replicas.for_commands().remote() {
             remote.close();
         }
         self.frozen.clear();
@@ -355,7 +365,7 @@ impl OpenStore {
         background.iter().for_each(JoinHandle::abort);
         self.replicas.rerouting().end(&ProposeError::Closed);
         self.replicas
-            .for_spread()
+            .for_commands()
             .rerouting()
             .end(&ProposeError::Closed);
         for replica in &replicas {

@@ -7,12 +7,13 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
 
 use parking_lot::{Mutex, RwLock};
+use tokio::sync::Notify;
 
 use crate::commands::rerouting::Rerouting;
 use crate::error::fence::Fence;
 use crate::proposer::Proposer;
 use crate::range::{ShardId, StoreKind};
-use crate::remote::{RemoteStore, RemoteUse};
+use crate::remote::RemoteStore;
 use crate::replica::{Replica, ReplicaSetup};
 
 /// Replicas by shard. `version` is increased when a replica or its range has changed.
@@ -24,10 +25,12 @@ pub(crate) struct Replicas {
     epochs: Mutex<Vec<(ShardId, u64)>>,
     rerouting: Arc<Rerouting>,
     fence: Fence,
-    /// Set if this node uses the store without replicas. Then it never gets any.
+    /// Set in a gateway, which has no replicas.
     remote: Option<Arc<RemoteStore>>,
-    /// The same store without replicas, through which a node that has some uses it for spread tenants.
-    pub(crate) of_spread_tenants: Option<Arc<Self>>,
+    /// What a node of a cluster sends its commands through.
+    gateway: Option<Arc<Self>>,
+    /// Notified when a replica was added or removed, or its range has changed.
+    pub(crate) changed: Notify,
 }
 
 impl Replicas {
@@ -40,30 +43,29 @@ impl Replicas {
             rerouting: rerouting.unwrap_or_default(),
             fence,
             remote,
-            of_spread_tenants: None,
+            gateway: None,
+            changed: Notify::new(),
         }
     }
 
-    /// Dist has no partitions, and a node that is alone has all of them.
-    pub(crate) fn open(
-        setup: &ReplicaSetup,
-        kind: StoreKind,
-        remote: Option<Arc<RemoteStore>>,
-    ) -> Self {
-        let needs_other_nodes = kind.has_partitions() && setup.options.transport.is_some();
-        let of_spread_tenants = (needs_other_nodes && remote.is_none()).then(|| {
-            let remote = RemoteStore::open(setup.clone(), kind, RemoteUse::SpreadTenants);
+    pub(crate) fn open(setup: &ReplicaSetup, kind: StoreKind, has_gateway: bool) -> Self {
+        let gateway = has_gateway.then(|| {
+            let remote = RemoteStore::open(setup.clone(), kind);
             Arc::new(Self::new(setup.fence.clone(), Some(remote)))
         });
         Self {
-            of_spread_tenants,
-            ..Self::new(setup.fence.clone(), remote)
+            gateway,
+            ..Self::new(setup.fence.clone(), None)
         }
     }
 
-    /// What the node uses for spread tenants.
-    pub(crate) fn for_spread(&self) -> &Self {
-        self.of_spread_tenants.as_deref().unwrap_or(self)
+    pub(crate) const fn gateway(&self) -> Option<&Arc<Self>> {
+        self.gateway.as_ref()
+    }
+
+    /// Where the commands of this node go: to its gateway, or else to these replicas.
+    pub(crate) fn for_commands(&self) -> &Self {
+        self.gateway.as_deref().unwrap_or(self)
     }
 
     pub(crate) const fn remote(&self) -> Option<&Arc<RemoteStore>> {
@@ -113,22 +115,25 @@ impl Replicas {
         if *known != epochs {
             *known = epochs;
             self.version.fetch_add(1, Ordering::AcqRel);
+            self.changed.notify_one();
         }
     }
 
     pub(crate) fn remove(&self, shard: ShardId) {
         self.by_shard.write().remove(&shard);
-        if let Some(remote) = self.for_spread().remote() {
+        if let Some(remote) = self.for_commands().remote() {
             remote.own_replicas.remove(shard);
         }
         self.version.fetch_add(1, Ordering::AcqRel);
+        self.changed.notify_one();
     }
 
     pub(crate) fn add(&self, replica: Arc<Replica>) {
-        if let Some(remote) = self.for_spread().remote() {
+        if let Some(remote) = self.for_commands().remote() {
             remote.own_replicas.add(&replica.state.group);
         }
         self.by_shard.write().insert(replica.shard(), replica);
         self.version.fetch_add(1, Ordering::AcqRel);
+        self.changed.notify_one();
     }
 }

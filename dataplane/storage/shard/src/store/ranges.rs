@@ -16,7 +16,7 @@ use crate::replica::status::RangeStatus;
 impl<M: StateMachine> Store<M> {
     /// The ranges that this node uses, in key order: its replicas, or all that it knows of a remote store.
     pub fn ranges(&self) -> Vec<RangeStatus> {
-        match self.0.replicas.remote() {
+        match self.remote() {
             Some(remote) => remote.statuses(),
             None => Vec::from_iter(
                 self.shards()
@@ -27,7 +27,7 @@ impl<M: StateMachine> Store<M> {
 
     /// One of them.
     pub fn range(&self, id: ShardId) -> Option<RangeStatus> {
-        match self.0.replicas.remote() {
+        match self.remote() {
             Some(remote) => remote.statuses().into_iter().find(|range| range.id == id),
             None => Some(RangeStatus::from(&self.0.replicas.get(id)?.status())),
         }
@@ -35,7 +35,7 @@ impl<M: StateMachine> Store<M> {
 
     /// The leader of each of them that has one, as far as this node knows. It costs less than [`ranges`](Self::ranges).
     pub fn leaders(&self) -> BTreeMap<ShardId, NodeId> {
-        let proposers = self.0.replicas.proposers().into_iter();
+        let proposers = self.for_commands().proposers().into_iter();
         proposers
             .filter_map(|one| Some((one.extent().shard, one.leader()?)))
             .collect()
@@ -43,6 +43,11 @@ impl<M: StateMachine> Store<M> {
 
     /// Returns when this node has learnt of a new leader of one of them, after the call.
     pub fn next_leader(&self) -> impl Future<Output = ()> + Send + '_ {
+        self.for_commands().rerouting().new_leader.notified()
+    }
+
+    /// The same for the replicas on this node.
+    pub fn next_leader_of_replica(&self) -> impl Future<Output = ()> + Send + '_ {
         self.0.replicas.rerouting().new_leader.notified()
     }
 
@@ -53,7 +58,7 @@ impl<M: StateMachine> Store<M> {
         range: &RangeStatus,
         command: impl Into<Submission>,
     ) -> Result<Proposal, ProposeError> {
-        let mut proposers = self.0.replicas.proposers().into_iter();
+        let mut proposers = self.for_commands().proposers().into_iter();
         let proposer = proposers.find(|proposer| proposer.extent().shard == range.id);
         let proposer = proposer.ok_or(ProposeError::Unavailable)?;
         proposer.submit(range.epoch, Scope::Group, &command.into())
@@ -62,7 +67,7 @@ impl<M: StateMachine> Store<M> {
     /// Returns when the range's state machine on this node, or the watcher, has had everything that was committed before the
     /// call. That need not cover keys which a split has taken away.
     pub async fn catch_up_in(&self, range: &RangeStatus) -> Result<(), ReadError> {
-        if let Some(remote) = self.0.replicas.remote() {
+        if let Some(remote) = self.remote() {
             return remote.catch_up(range.keys.start(), None).await.map(drop);
         }
         let replica = self.0.replicas.get(range.id);
@@ -74,7 +79,7 @@ impl<M: StateMachine> Store<M> {
     /// The keys of the tenant's range, as far as the state machine on this node, or the watcher, has been told. `None`: nothing
     /// tells it of the tenant at the moment.
     pub fn shown_keys_around(&self, tenant: TenantId) -> Option<Arc<KeyRange>> {
-        match self.0.replicas.remote() {
+        match self.remote() {
             Some(remote) => Some(remote.watch_positions.of(tenant.as_bytes())?.keys),
             None => Some(
                 self.find_shard(tenant, &[])?

@@ -7,13 +7,14 @@ use std::time::Duration;
 
 use futures_util::future::BoxFuture;
 use tessera_tenancy::TenantId;
-use tokio::time::{Instant, sleep, sleep_until, timeout_at};
+use tokio::time::{Instant, sleep};
 
 use super::Store;
 use crate::error::{ReadError, RowError};
 use crate::frozen::{Frozen, Source};
 use crate::machine::extract::{Extract, Freshness, Query};
 use crate::machine::{Rows, StateMachine};
+use crate::remote::UsedRange;
 use crate::runtime::walks::StepBudget;
 use crate::state::View;
 use crate::store::handle::Shard;
@@ -49,16 +50,69 @@ impl<M: StateMachine> Store<M> {
         query: impl FnOnce() -> Query,
         read: impl FnOnce(&dyn Rows) -> Result<R, RowError>,
     ) -> Result<R, ReadError> {
-        if self.is_remote(tenant) {
-            return Ok(read(&self.extract(tenant, freshness, query()).await?)?);
+        if !self.is_remote() {
+            return self.read_replica(tenant, read);
         }
-        if freshness == Freshness::Committed && self.0.engine.setup.options.transport.is_some() {
-            let shard = Box::pin(self.catch_up(tenant)).await?;
-            let found = self.read_replica(tenant, read)?;
-            // Fails if the replica was removed meanwhile. Its successor may not have all rows yet.
-            return shard.read(|_rows| Ok(found));
+        let is_seen = freshness == Freshness::Seen || Box::pin(self.catch_up_own(tenant)).await;
+        let mut read = Some(read);
+        if is_seen && let Some(found) = self.read_seen(tenant, &mut read) {
+            return found;
         }
-        self.read_replica(tenant, read)
+        let freshness = if is_seen { Freshness::Seen } else { freshness };
+        let rows = self.extract(tenant, freshness, query()).await?;
+        Ok(read.ok_or(ReadError::Closed)?(&rows)?)
+    }
+
+    /// Takes `read` and calls it, if this node's replica shows all that the node has seen of the tenant.
+    fn read_seen<R>(
+        &self,
+        tenant: TenantId,
+        read: &mut Option<impl FnOnce(&dyn Rows) -> Result<R, RowError>>,
+    ) -> Option<Result<R, ReadError>> {
+        let remote = self.remote()?;
+        let (UsedRange { range, .. }, extent) = remote.find(tenant)?;
+        let shard = self
+            .find_shard(tenant, &[])
+            .filter(|shard| shard.id() == extent.shard)?;
+        let group = &shard.0.replica.state.group;
+        if group.notices.visible() < range.seen().max(1) {
+            return None;
+        }
+        let found = shard.read(|rows| {
+            let read = read.take_if(|_| rows.covers(tenant.as_bytes()));
+            Ok(read.map(|read| read(rows)))
+        });
+        range.note_seen(group.applied_index());
+        Some(found.ok()??.map_err(ReadError::from))
+    }
+
+    /// Whether this node has a replica of the tenant or the partition that is at most a moment behind.
+    pub fn has_recent_replica(&self, tenant: TenantId) -> bool {
+        let Some(remote) = self.remote() else {
+            return true;
+        };
+        let found = remote.find(tenant);
+        found.is_some_and(|(used, _)| remote.own_replicas.is_recent(&used.range))
+    }
+
+    /// Lets a recent replica catch up with all that was committed before the call, so that it can answer the next reads. Returns
+    /// whether this node has seen all that now.
+    async fn catch_up_own(&self, tenant: TenantId) -> bool {
+        let found = self.remote().and_then(|remote| remote.find(tenant));
+        let Some((used, extent)) = found.filter(|_| self.has_recent_replica(tenant)) else {
+            return false;
+        };
+        let Some(shard) = self
+            .find_shard(tenant, &[])
+            .filter(|shard| shard.id() == extent.shard)
+        else {
+            return false;
+        };
+        let covers = shard.read_linearizable(|rows| Ok(rows.covers(tenant.as_bytes())));
+        let is_current = covers.await == Ok(true);
+        used.range
+            .note_seen(shard.0.replica.state.group.applied_index());
+        is_current
     }
 
     /// The same for a long read. It does not block the caller's thread, and takes turns with other tenants.
@@ -68,10 +122,7 @@ impl<M: StateMachine> Store<M> {
         freshness: Freshness,
         mut read: S,
     ) -> Result<S::Output, ReadError> {
-        if !self.is_remote(tenant) {
-            if freshness == Freshness::Committed {
-                self.until_replica_is_current(tenant).await?;
-            }
+        if !self.is_remote() {
             return self
                 .walk(tenant, move |rows, budget| read.step(rows, budget))
                 .await;
@@ -93,21 +144,18 @@ impl<M: StateMachine> Store<M> {
     ) -> BoxFuture<'_, Result<Extract, ReadError>> {
         // Boxed, so that the futures of callers are small on nodes with replicas.
         Box::pin(async move {
-            let remote = self.remote_for(tenant).ok_or(ReadError::Closed)?;
+            let remote = self.remote().ok_or(ReadError::Closed)?;
             remote.query(tenant, freshness, query).await
         })
     }
 
     /// Returns when reads and queries of this node show everything that was committed before the call.
     pub async fn until_current(&self, tenant: TenantId) -> Result<(), ReadError> {
-        let nothing = || Query::Keys(Vec::new());
-        match self.is_remote(tenant) {
-            true => self
-                .extract(tenant, Freshness::Committed, nothing())
-                .await
-                .map(drop),
-            false => self.until_replica_is_current(tenant).await,
+        if self.is_remote() && !Box::pin(self.catch_up_own(tenant)).await {
+            let nothing = Query::Keys(Vec::new());
+            self.extract(tenant, Freshness::Committed, nothing).await?;
         }
+        Ok(())
     }
 
     /// The same for this node's replica. It returns at once if the node is alone.
@@ -118,19 +166,21 @@ impl<M: StateMachine> Store<M> {
         Ok(())
     }
 
-    /// Reads rows at once, which show at least what this node has seen. [`ReadError::NoReplica`]: they are remote.
+    /// Reads rows at once, which show at least what this node has seen. [`ReadError::NoReplica`]: that needs a query.
     pub fn read<R>(
         &self,
         tenant: TenantId,
         read: impl FnOnce(&dyn Rows) -> Result<R, RowError>,
     ) -> Result<R, ReadError> {
-        match self.is_remote(tenant) {
-            true => Err(ReadError::NoReplica),
+        match self.is_remote() {
+            true => self
+                .read_seen(tenant, &mut Some(read))
+                .unwrap_or(Err(ReadError::NoReplica)),
             false => self.read_replica(tenant, read),
         }
     }
 
-    /// Reads rows as far as this node has applied the log. For a partition, its queries and notices may have shown more.
+    /// Reads rows as far as this node has applied the log. In a cluster, its queries and notices may have shown more.
     ///
     /// It fails while no shard here has the tenant, as just after a split. A scan would find nothing then, which looks like
     /// a tenant without rows.
@@ -139,8 +189,9 @@ impl<M: StateMachine> Store<M> {
         tenant: TenantId,
         read: impl FnOnce(&dyn Rows) -> Result<R, RowError>,
     ) -> Result<R, ReadError> {
-        self.expect_replicas()?;
-        let shard = self.shard_for(tenant, &[]);
+        let shard = self
+            .any_shard_for(tenant, &[])
+            .ok_or(ReadError::NoReplica)?;
         shard.read(|rows| {
             if !rows.covers(tenant.as_bytes()) {
                 return Err(RowError::OutsideRange { shard: shard.id() });
@@ -151,7 +202,9 @@ impl<M: StateMachine> Store<M> {
 
     /// Returns the tenant's shard, when this node has applied everything that was committed for the tenant before the call.
     pub async fn catch_up(&self, tenant: TenantId) -> Result<Shard<M>, ReadError> {
-        self.expect_replicas()?;
+        if self.has_no_replicas() {
+            return Err(ReadError::NoReplica);
+        }
         let begun = Instant::now();
         while begun.elapsed() < LEADER_WAIT {
             if let Some(shard) = self.find_shard(tenant, &[]) {
@@ -169,42 +222,30 @@ impl<M: StateMachine> Store<M> {
         Err(ReadError::NotLeader { leader: None })
     }
 
-    /// Like [`catch_up`](Self::catch_up), but in a remote store it is the watcher that catches up. Returns a log index with which
-    /// other nodes can [catch up as far](Self::catch_up_to) without a linearizable read.
+    /// Returns when the watcher has had the notices of all that was committed for the tenant before the call. The result is a log
+    /// index with which other nodes can [catch up as far](Self::catch_up_to) without a linearizable read.
     pub async fn catch_up_for_index(&self, tenant: TenantId) -> Result<u64, ReadError> {
-        if let Some(remote) = self.0.replicas.remote() {
-            return Box::pin(remote.catch_up(tenant.as_bytes(), None)).await;
-        }
-        loop {
-            let shard = self.catch_up(tenant).await?;
-            let index = shard.0.replica.state.group.notices.visible();
-            // After a split that took the tenant away, this would be an index of another log than the tenant's.
-            if covers(&shard, tenant)? {
-                return Ok(index);
-            }
+        match self.remote() {
+            Some(remote) => Box::pin(remote.catch_up(tenant.as_bytes(), None)).await,
+            None => Ok(self
+                .catch_up(tenant)
+                .await?
+                .0
+                .replica
+                .state
+                .group
+                .notices
+                .visible()),
         }
     }
 
-    /// Returns when this node has applied the tenant's log up to an index, or its watcher has had those notices. An index stays
-    /// valid across splits, because the log of a new shard continues the numbers of its parent.
+    /// Returns when the watcher has had the notices of the tenant's log up to an index. An index stays valid across splits, because
+    /// the log of a new shard continues the numbers of its parent.
     pub async fn catch_up_to(&self, tenant: TenantId, index: u64) -> Result<(), ReadError> {
-        if let Some(remote) = self.0.replicas.remote() {
-            let catching_up = remote.catch_up(tenant.as_bytes(), Some(index));
-            return Box::pin(catching_up).await.map(drop);
+        if let Some(remote) = self.remote() {
+            Box::pin(remote.catch_up(tenant.as_bytes(), Some(index))).await?;
         }
-        let begun = Instant::now();
-        while begun.elapsed() < LEADER_WAIT {
-            // The wait is short, because a split may give the tenant to another shard meanwhile.
-            let look_again = Instant::now() + LEADER_PAUSE;
-            if let Some(shard) = self.find_shard(tenant, &[]) {
-                let visible = shard.0.replica.state.group.notices.until_visible(index);
-                if timeout_at(look_again, visible).await.is_ok() && covers(&shard, tenant)? {
-                    return Ok(());
-                }
-            }
-            sleep_until(look_again).await;
-        }
-        Err(ReadError::NotLeader { leader: None })
+        Ok(())
     }
 
     /// Reads this node's replica for as long as needed, without blocking the caller's thread and in turns with other
@@ -232,7 +273,9 @@ impl<M: StateMachine> Store<M> {
 
     /// The rows at one moment, with everything that was committed before the call.
     pub async fn freeze(&self, tenant: TenantId) -> Result<Frozen, ReadError> {
-        if let Some(remote) = self.remote_for(tenant) {
+        // Partitions move, and a backup reads for long.
+        let is_here = !tenant.is_partition() && self.has_recent_replica(tenant);
+        if let Some(remote) = self.remote().filter(|_| !is_here) {
             let source = Source::Remote(remote.freeze(tenant).await?);
             return Ok(Frozen { tenant, source });
         }
@@ -244,15 +287,4 @@ impl<M: StateMachine> Store<M> {
         let source = Source::Replica(Arc::new(view), self.walks().clone());
         Ok(Frozen { tenant, source })
     }
-
-    fn expect_replicas(&self) -> Result<(), ReadError> {
-        match self.has_no_replicas() {
-            true => Err(ReadError::NoReplica),
-            false => Ok(()),
-        }
-    }
-}
-
-fn covers<M: StateMachine>(shard: &Shard<M>, tenant: TenantId) -> Result<bool, ReadError> {
-    shard.read(|rows| Ok(rows.covers(tenant.as_bytes())))
 }

@@ -86,36 +86,3 @@ fn a_replica_created_after_a_split_refuses_older_snapshots() {
         cluster.end().await;
     });
 }
-
-#[test]
-fn a_replica_catches_up_to_an_index_of_a_shard_that_it_does_not_know_yet() {
-    simulate(async {
-        let mut cluster = Cluster::simulated(63);
-        cluster.begin(&[1, 2, 3], 1).await;
-        let (leader, shard) = cluster.led().await;
-        let late = leader % 3 + 1;
-        let (store, late_store) = (&cluster.nodes[&leader].store, &cluster.nodes[&late].store);
-        let add = || store.propose(tenant(7), b"a", Bytes::from_static(b"a"));
-        add().await.unwrap();
-        let before = store.catch_up_for_index(tenant(7)).await.unwrap();
-        late_store.catch_up_to(tenant(7), before).await.unwrap();
-        assert_eq!(count(late_store, tenant(7), b"a"), 1);
-
-        cluster.network.isolate(NodeId(late));
-        shard.split(tenant(7).as_bytes()).await.unwrap();
-        add().await.unwrap();
-        let after = store.catch_up_for_index(tenant(7)).await.unwrap();
-        assert!(late_store.catch_up_to(tenant(7), after).await.is_err());
-        // It needs no other node for what it has applied.
-        late_store.catch_up_to(tenant(7), before).await.unwrap();
-        // The log of the parent gets longer than that of the new shard, and must not count for it.
-        for _ in 0..10 {
-            cluster.add(leader, 1, b"b").await;
-        }
-        cluster.network.heal();
-        while late_store.catch_up_to(tenant(7), after).await.is_err() {}
-        assert_eq!(count(late_store, tenant(7), b"a"), 2);
-        late_store.catch_up_to(tenant(7), before).await.unwrap();
-        cluster.end().await;
-    });
-}

@@ -61,6 +61,8 @@ pub(super) struct Cluster {
     pub(super) timing: RaftTiming,
     /// Delays the requests of the nodes that start afterwards.
     pub(super) delay: Option<Delay>,
+    /// Whether they use the store through gateways.
+    pub(super) has_gateways: bool,
 }
 
 /// What a simulated cluster uses instead of the real machine.
@@ -90,6 +92,7 @@ impl Cluster {
             stripes: 2,
             timing: TIMING,
             delay: None,
+            has_gateways: false,
         }
     }
 
@@ -188,8 +191,11 @@ impl Cluster {
     }
 
     async fn join(&mut self, node: u64, engine: Engine) {
-        let joined = engine.join_store(StoreKind::Inbox, |_| Counters::default());
-        let store = joined.await.unwrap();
+        let (kind, make) = (StoreKind::Inbox, |_| Counters::default());
+        let store = match self.has_gateways {
+            true => engine.open_or_join_store(kind, 1, make).await.unwrap(),
+            false => engine.join_store(kind, make).await.unwrap(),
+        };
         self.network.connect(NodeId(node), engine.downgrade());
         self.nodes.insert(node, Node { engine, store });
     }

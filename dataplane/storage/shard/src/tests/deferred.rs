@@ -16,7 +16,7 @@ use super::kit::{Counters, ECHO, tenant};
 use crate::{Proposal, Store};
 
 const MESSAGES: usize = 2_000;
-/// A fifth of the distance between lingering batches.
+/// A fifteenth of the time between two paced commits.
 const GAP: Duration = Duration::from_micros(200);
 
 /// A caller whose commands have one byte for each message.
@@ -87,8 +87,8 @@ fn messages_that_arrive_all_the_time_share_commands() {
         let commands = caller.answers().await;
         assert_eq!(commands.iter().sum::<usize>(), MESSAGES);
         assert!(commands.len() < MESSAGES / 3, "{}", commands.len());
-        let within_three_milliseconds = |messages: &usize| *messages <= 15;
-        assert!(commands.iter().all(within_three_milliseconds));
+        let within_the_pace_and_a_late_timer = |messages: &usize| *messages <= 25;
+        assert!(commands.iter().all(within_the_pace_and_a_late_timer));
         drop(caller);
         cluster.end().await;
     });

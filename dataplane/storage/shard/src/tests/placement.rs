@@ -15,8 +15,8 @@ use super::determinism::simulate;
 use super::kit::open_store;
 use crate::wire::{Envelope, Request};
 use crate::{
-    Engine, EngineOptions, Faults, Layout, Members, NodePlacement, PlacementState, ShardStatus,
-    Slot,
+    Engine, EngineOptions, Faults, Layout, Members, NodePlacement, PlacementState, Role,
+    ShardStatus, Slot,
 };
 
 /// One tenant in each of four ranges.
@@ -203,8 +203,8 @@ fn with_more_nodes_each_has_fewer_ranges_also_one_that_was_down_meanwhile() {
         cluster.join(3).await;
         cluster.until_sliced(8).await;
         for tenant in TENANTS {
-            let servers = cluster.layout.borrow().servers(Slot(tenant));
-            for node in servers {
+            let layout = Arc::clone(&cluster.layout.borrow());
+            for node in layout.choose_among(Role::Inbox, Slot(tenant).into(), |_| true) {
                 assert_eq!(cluster.count(node.0, tenant, b"a").await, 1);
             }
         }

@@ -71,9 +71,12 @@ impl WithRemote {
         cluster.prepare(REMOTE);
         let engine = Engine::open(cluster.options(REMOTE)).unwrap();
         let (make, watcher) = (|_| Counters::default(), Arc::<Told>::clone(&told));
-        let store =
-            engine.open_remote_store(StoreKind::Inbox, make, layout.subscribe(), Some(watcher));
-        let store = store.await.unwrap();
+        engine.keep_placed(layout.subscribe());
+        let store = engine
+            .open_or_join_store(StoreKind::Inbox, 1, make)
+            .await
+            .unwrap();
+        store.watch_with(watcher);
         cluster.network.connect(NodeId(REMOTE), engine.downgrade());
         until(|| (!told.lost.lock().is_empty()).then_some(())).await;
         assert_eq!(store.ready_groups(&Layout::default()), PlacementGroups::ALL);
@@ -368,6 +371,7 @@ impl WithPartition {
     async fn losing(is_lost: fn(&Request) -> bool) -> Self {
         let (mut cluster, cut) = (Cluster::simulated(1), Arc::new(OnceLock::<u64>::new()));
         let affected = Arc::clone(&cut);
+        cluster.has_gateways = true;
         cluster.delay = Some(Arc::new(move |from: u64, to: u64, request: &Request| {
             let is_affected = affected.get().is_some_and(|node| [from, to].contains(node));
             match is_affected && is_lost(request) {
@@ -417,7 +421,7 @@ impl WithPartition {
 }
 
 #[test]
-fn a_current_replica_answers_the_watch_of_its_node_and_the_queries_that_need_no_leader() {
+fn a_current_replica_answers_the_watch_of_its_node_and_its_queries() {
     simulate(async {
         let used = WithPartition::losing(|request| {
             matches!(
@@ -431,7 +435,7 @@ fn a_current_replica_answers_the_watch_of_its_node_and_the_queries_that_need_no_
             used.until_told(name).await;
             assert_eq!(used.has(name, Freshness::Seen).await, Ok(true));
         }
-        assert!(used.has(b"first", Freshness::Committed).await.is_err());
+        assert_eq!(used.has(b"first", Freshness::Committed).await, Ok(true));
     });
 }
 

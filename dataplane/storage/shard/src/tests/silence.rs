@@ -17,9 +17,9 @@ use super::cluster::Cluster;
 use super::determinism::simulate;
 use crate::wire::Request;
 
-/// Raft drops the call at the hard timeout. Then it would not know that the node did not answer.
+/// Raft waits for as long as the call takes. Without an end, it would not know that the node did not answer.
 #[test]
-fn a_call_ends_at_the_soft_timeout() {
+fn a_call_to_a_silent_node_ends_with_a_timeout() {
     simulate(async {
         let mut cluster = Cluster::simulated(71);
         cluster.begin(&[1], 1).await;
@@ -30,7 +30,7 @@ fn a_call_ends_at_the_soft_timeout() {
         let mut silent = link.new_client(2, &EmptyNode {}).await;
         let vote = shard.replica().raft.metrics().borrow_watched().vote;
         let (option, asked_at) = (RPCOption::new(Duration::from_secs(4)), Instant::now());
-        let limit = option.soft_ttl();
+        let limit = link.node_link.timing.answer_max();
         let answered = silent.vote(VoteRequest::new(vote, None), option).await;
         assert!(
             matches!(answered, Err(RPCError::Timeout(_))),

@@ -274,6 +274,11 @@ fn requests_of_nodes_without_replicas_keep_their_bytes() {
     for (request, fields) in [
         (RemoteRequest::Ranges, "00".to_owned()),
         (RemoteRequest::Weights, "06".to_owned()),
+        (RemoteRequest::Ping, "09".to_owned()),
+        (
+            RemoteRequest::ProposePaced(vec![bytes(b"b")]),
+            "08 01 0162".to_owned(),
+        ),
         (
             RemoteRequest::Propose(vec![bytes(b"b")]),
             "01 01 0162".to_owned(),

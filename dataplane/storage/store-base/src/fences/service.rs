@@ -141,7 +141,7 @@ trait AnyStore: Send + Sync {
 
     fn is_fenced(&self, tenant: TenantId, stamp: SessionStamp) -> bool;
 
-    /// See [`Store::keys_around`]. `None` also if this node has replicas of the store.
+    /// See [`Store::keys_around`]. `None` also if this node is alone.
     fn remote_keys_around(&self, tenant: TenantId) -> Option<(Bytes, Option<Bytes>)>;
 }
 
@@ -160,6 +160,6 @@ impl<M: StateMachine> AnyStore for Store<M> {
     }
 
     fn remote_keys_around(&self, tenant: TenantId) -> Option<(Bytes, Option<Bytes>)> {
-        self.keys_around(tenant).filter(|_| self.has_no_replicas())
+        self.keys_around(tenant).filter(|_| self.is_remote())
     }
 }

@@ -125,7 +125,7 @@ impl<M: StateMachine> Payloads<M> {
         payload: PayloadRef,
     ) -> Result<Option<Vec<u8>>, ReadError> {
         let mut reader = PayloadReader::new(tenant, payload);
-        if !self.store.is_remote(tenant) {
+        if !self.store.is_remote() {
             let step = move |rows: &dyn Rows, budget: &mut StepBudget| reader.step(rows, budget);
             return self.store.walk(tenant, step).await;
         }

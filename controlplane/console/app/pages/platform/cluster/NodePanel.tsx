@@ -82,9 +82,7 @@ function MemberFacts({ member }: { member: ClusterMember }): ReactNode {
           <Copyable text={member.dedicated_to} />
         </Fact>
       ) : null}
-      <Fact name="Connections">
-        {formatNumber(member.connections)} served, {formatNumber(member.connections_passed_on)} forwarded to other nodes
-      </Fact>
+      <Fact name="Connections">{formatNumber(member.connections)}</Fact>
       <Fact name="Data">
         {formatBytes(member.bytes)} in {formatCount(member.replicas, "replica")}
       </Fact>

@@ -55,13 +55,7 @@ impl Sweep<'_> {
         for (key, online) in step.into_iter().zip(looked_up) {
             match online {
                 Some(Ok(online)) => found.extend(online),
-                Some(Err(_)) | None
-                    if self.inbox.is_remote(key.tenant()) || self.inbox.has(key.tenant()) =>
-                {
-                    kept.push(key);
-                }
-                // The tenant has moved. The leader sets the client offline when the session of this node ends.
-                Some(Err(_)) | None => {}
+                Some(Err(_)) | None => kept.push(key),
             }
         }
         let outcome = self.set_all_offline(&found, expired).await;

@@ -4,19 +4,18 @@ use std::collections::BTreeMap;
 use std::sync::{Arc, Weak};
 use std::time::Duration;
 
-use tessera_tenancy::{NodeId, SPREAD_IDS_START};
+use tessera_tenancy::NodeId;
 use tokio::sync::watch;
 use tokio::task::JoinHandle;
 use tokio::time::Instant;
 
 use super::forget::MissingNodes;
-use super::{Layout, PlacementState, Step, next_step, spread_split};
+use super::{Layout, Step, next_step};
 use crate::commands::dedupe::ForgetNode;
 use crate::commands::submission::{DiskUse, Submission};
 use crate::error::ChangeError;
 use crate::machine::Scope;
-use crate::machine::notices::Audience;
-use crate::range::{ShardId, StoreKind};
+use crate::range::ShardId;
 use crate::replica::Replica;
 use crate::replica::status::ShardStatus;
 use crate::running::open_engine::OpenEngine;
@@ -39,54 +38,14 @@ pub(crate) async fn keep_placed(engine: Weak<OpenEngine>, layouts: watch::Receiv
         }
         let layout = Arc::clone(&layouts.borrow());
         steps.retain(|_, step: &mut JoinHandle<()>| !step.is_finished());
-        let replicas = engine.replicas();
-        let has_spread_tenants = engine.setup.spread.exist();
-        let notice_bytes_max = engine.setup.options.notice_bytes_max;
-        keep_notices(&replicas, (&layout, has_spread_tenants), notice_bytes_max);
-        begin_steps(
-            &replicas,
-            (&layout, has_spread_tenants),
-            round,
-            &mut steps,
-            &mut missing,
-        );
+        begin_steps(&engine.replicas(), &layout, round, &mut steps, &mut missing);
     }
-}
-
-/// Makes all replicas keep notices while any node may watch them, so that a new leader has those that the nodes have not got.
-fn keep_notices(
-    replicas: &[Arc<Replica>],
-    (layout, has_spread_tenants): (&Layout, bool),
-    bytes_max: usize,
-) {
-    let of_routes = audience(layout, StoreKind::Dist, false);
-    let of_others = audience(layout, StoreKind::Inbox, has_spread_tenants);
-    for replica in replicas {
-        let audience = match replica.link.kind {
-            StoreKind::Dist => &of_routes,
-            StoreKind::Inbox | StoreKind::Retain => &of_others,
-        };
-        let notices = &replica.state.group.notices;
-        notices.keep_for(audience.clone(), bytes_max);
-    }
-}
-
-/// `None`: every node has replicas of the store, and no tenant has partitions in it.
-fn audience(layout: &Layout, kind: StoreKind, has_partitions: bool) -> Option<Audience> {
-    let placements = layout.placements().iter();
-    let members = placements.filter(|one| one.state != PlacementState::Removed);
-    let (with_replicas, others): (Vec<_>, Vec<_>) = members.partition(|one| one.keeps(kind));
-    let has_others = !others.is_empty();
-    (has_others || has_partitions).then(|| Audience {
-        with_replicas: Arc::new(with_replicas.iter().map(|one| one.node).collect()),
-        has_others,
-    })
 }
 
 /// Begins a step for each range that has none in progress. It hands over at most one range, unless this node may not lead.
 fn begin_steps(
     replicas: &[Arc<Replica>],
-    (layout, has_spread_tenants): (&Layout, bool),
+    layout: &Layout,
     round: usize,
     steps: &mut BTreeMap<ShardId, JoinHandle<()>>,
     missing: &mut MissingNodes,
@@ -104,9 +63,7 @@ fn begin_steps(
                 .then(|| replica.state.group.proposing_nodes())?;
             missing.next_step(status, &proposers, layout, Instant::now())
         };
-        let step = spread_split(status).filter(|_| has_spread_tenants);
-        let step = step.or_else(|| next_step(status, &all, layout));
-        let Some(step) = step.or_else(forgets) else {
+        let Some(step) = next_step(status, &all, layout).or_else(forgets) else {
             // A node that was down when it was removed from the group still has its replica.
             if let Some(node) = outsider(status, layout, round) {
                 let replica = Arc::clone(replica);
@@ -150,7 +107,6 @@ async fn take(replica: Arc<Replica>, step: Step) {
 async fn take_step(replica: &Replica, step: &Step) -> Result<(), ChangeError> {
     match step {
         Step::Split(slot) => replica.split_at(&[slot.0]).await.map(drop),
-        Step::SplitOffSpread => replica.split_at(&SPREAD_IDS_START).await.map(drop),
         Step::Separate(key) => replica.split_at(key).await.map(drop),
         Step::AddLearner(node) => {
             // After a recovery, a former replica may have entries that the group has lost.

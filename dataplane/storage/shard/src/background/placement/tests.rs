@@ -7,7 +7,7 @@ use proptest::prelude::*;
 use tessera_tenancy::TenantId;
 
 use super::*;
-use crate::{Members, Role, ShardId};
+use crate::{Members, PlacementGroups, ShardId};
 
 /// Rounds after which nothing may change any more.
 const ROUNDS_MAX: usize = 100;
@@ -181,7 +181,6 @@ fn take(range: &mut ShardStatus, step: Step) {
     match step {
         Step::Separate(_) => panic!("a split changes the list of ranges"),
         Step::Split(slot) => panic!("a range within one slot is split at {slot:?}"),
-        Step::SplitOffSpread => panic!("a range is split although no tenant is spread"),
         Step::Forget(node) => panic!("node {node} is forgotten although it is in the layout"),
         Step::AddLearner(node) => {
             assert!(!voters.contains(&node) && !learners.contains(&node));
@@ -359,7 +358,7 @@ fn one_range(placements: Vec<NodePlacement>) -> Cluster {
 }
 
 #[test]
-fn nodes_vote_only_in_their_roles_and_those_with_devices_follow() {
+fn nodes_vote_only_in_their_roles_and_those_with_only_devices_have_no_replica() {
     let with_role = |node| NodePlacement {
         roles: vec![if node <= 3 {
             Role::Devices
@@ -372,7 +371,7 @@ fn nodes_vote_only_in_their_roles_and_those_with_devices_follow() {
     cluster.settle();
     let Members { voters, learners } = &cluster.ranges[0].members;
     assert_eq!(voters, &[4, 5, 6].map(NodeId));
-    assert_eq!(learners, &[1, 2, 3].map(NodeId));
+    assert_eq!(learners, &[]);
 }
 
 #[test]
@@ -430,12 +429,10 @@ fn a_tenant_gets_a_range_of_its_own_that_moves_to_its_dedicated_nodes_and_back()
 }
 
 #[test]
-fn a_node_keeps_no_replica_of_a_store_that_it_uses_remotely() {
+fn a_node_keeps_no_replica_of_a_store_whose_role_it_lacks() {
     let mut placements = Vec::from_iter((1..=5).map(active));
     for placement in &mut placements[3..] {
-        (placement.roles, placement.in_use) =
-            (vec![Role::Devices, Role::Retain], PlacementGroups::ALL);
-        placement.remote_stores = vec![StoreKind::Inbox];
+        placement.roles = vec![Role::Devices, Role::Retain];
     }
     for placement in &mut placements[..3] {
         placement.roles = vec![Role::Inbox];
@@ -451,14 +448,11 @@ fn a_node_keeps_no_replica_of_a_store_that_it_uses_remotely() {
 }
 
 #[test]
-fn a_replica_stays_while_its_node_uses_it() {
+fn a_replica_stays_while_its_node_runs_the_last_release_and_may_serve_devices_with_it() {
     let mut cluster = one_range((1..=4).map(active).collect());
     cluster.placements[0].state = PlacementState::Leaving;
-    for (in_use, learners) in [
-        (PlacementGroups::ALL, &[NodeId(1)][..]),
-        (PlacementGroups::NONE, &[]),
-    ] {
-        cluster.placements[0].in_use = in_use;
+    for (is_of_last_release, learners) in [(true, &[NodeId(1)][..]), (false, &[])] {
+        cluster.placements[0].is_of_last_release = is_of_last_release;
         cluster.settle();
         assert_eq!(cluster.ranges[0].members.learners, learners);
     }

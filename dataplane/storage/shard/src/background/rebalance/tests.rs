@@ -136,12 +136,12 @@ fn slots_stay_when_their_load_ends_and_return_when_their_substitute_has_too_much
 }
 
 #[test]
-fn a_node_with_a_full_disk_gets_nothing_and_nodes_with_devices_take_no_part() {
+fn a_node_with_a_full_disk_gets_nothing_and_nodes_with_devices_take_part_too() {
     let mut cluster = Cluster::with(BUSY, &[0, 8]);
     cluster.full = (0..6).map(NodeId).collect();
     assert_eq!(cluster.settle(), 0);
     let with_devices = NodePlacement::active(NodeId(9));
-    assert!(!with_devices.is_peer_of(&with_devices));
+    assert!(with_devices.is_peer_of(&with_devices));
 }
 
 #[test]

@@ -29,8 +29,6 @@ impl OpenStore {
         self.replicas.remove(shard);
         let (group, stripe) = (&replica.state.group, &replica.state.stripe);
         group.set_removed();
-        let range = group.extent().range;
-        group.machine.removed(range.start(), range.end());
         replica.proposer.end(&ProposeError::RangeMoved { shard });
         replica.stop().await;
         let removed = group.extent().to_record(replica.stripe_number);

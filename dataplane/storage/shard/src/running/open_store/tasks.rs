@@ -46,8 +46,13 @@ pub(super) fn start(store: &Arc<OpenStore>) -> Vec<JoinHandle<()>> {
         )),
         tokio::spawn(Arc::clone(replicas).reroute()),
     ];
-    let of_spread_tenants = replicas.of_spread_tenants.clone();
-    background.extend(of_spread_tenants.map(|replicas| tokio::spawn(replicas.reroute())));
+    if let Some(gateway) = replicas.gateway() {
+        background.push(tokio::spawn(Arc::clone(gateway).reroute()));
+        background.push(tokio::spawn(keep_gateway_told(
+            weak.clone(),
+            Arc::clone(replicas),
+        )));
+    }
     if let Some(gone) = options.transport.as_ref().and_then(|one| one.gone_nodes()) {
         let replacing = replace_gone_leaders(gone.reports(), Arc::clone(replicas), fence.clone());
         background.push(tokio::spawn(replacing));
@@ -85,6 +90,27 @@ async fn after_checkpoints(
     }
     for replica in replicas.all() {
         replica.stop().await;
+    }
+}
+
+/// Tells this node's gateway of each change of its replicas.
+async fn keep_gateway_told(store: Weak<OpenStore>, replicas: Arc<Replicas>) {
+    let mut disk = store.upgrade().map(|store| store.gauge().subscribe());
+    loop {
+        let elected = replicas.rerouting().new_leader.notified();
+        let Some((open, disk)) = store.upgrade().zip(disk.as_mut()) else {
+            return;
+        };
+        open.tell_gateway();
+        drop(open);
+        tokio::select! {
+            biased;
+            () = elected => {}
+            () = replicas.changed.notified() => {}
+            Ok(()) = disk.changed() => {}
+            // Nothing tells of a new term of the same leader.
+            () = tokio::time::sleep(WATCH_INTERVAL) => {}
+        }
     }
 }
 

@@ -91,8 +91,7 @@ impl Replicas {
         };
         // The order of these two checks matters: a command that is no longer in flight is among the refused
         // ones by then.
-        let must_wait = || self.has_outdated(Some(tenant)) || self.rerouting().has_refused(tenant);
-        if command.refused_by.is_none() && must_wait() {
+        if self.has_outdated(Some(tenant)) || self.rerouting().has_earlier(tenant, &command) {
             return Err(command);
         }
         // After those checks: a command that is no longer waited for has left its note by then.

@@ -1,4 +1,4 @@
-//! Handles the requests of nodes that have no replica.
+//! Handles the requests of gateways.
 
 use std::ops::ControlFlow;
 use std::sync::Arc;
@@ -21,8 +21,8 @@ use crate::running::open_store::OpenStore;
 use crate::runtime::walks::{StepBudget, Walks};
 use crate::state::View;
 use crate::wire::{
-    BatchTiming, Extracted, FrozenView, NoticesAfter, Proposed, RangeReport, RangeReports, Refusal,
-    RemoteRequest, WatchOptions, Watched, answer,
+    BatchTiming, Extracted, FrozenView, NoticesAfter, Proposed, Refusal, RemoteRequest,
+    WatchOptions, Watched, answer,
 };
 
 /// How long a query waits for this replica to apply its log.
@@ -38,7 +38,7 @@ pub(super) async fn serve(
 ) -> Result<Bytes, Refusal> {
     let replica = store.replicas().get(shard).ok_or(Refusal::UnknownShard);
     Ok(match request {
-        RemoteRequest::Ranges => answer(&report(store)),
+        RemoteRequest::Ranges => answer(&store.report()),
         RemoteRequest::Propose(batches) => {
             answer(&propose(store, &*replica?, batches, BatchTiming::AtOnce).await)
         }
@@ -84,25 +84,6 @@ pub(super) async fn serve(
         // The engine answers these, because they are about no single store.
         RemoteRequest::Weights | RemoteRequest::Ping => return Err(Refusal::Malformed),
     })
-}
-
-fn report(store: &OpenStore) -> RangeReports {
-    let of_replica = |replica: Arc<Replica>| {
-        let status = replica.status();
-        RangeReport {
-            shard: status.id.as_u64(),
-            epoch: status.epoch,
-            start: status.start,
-            end: status.end,
-            term: status.term,
-            leader: status.leader.map(|leader| leader.0),
-            applied: replica.state.group.applied_index(),
-        }
-    };
-    RangeReports {
-        ranges: store.replicas().all().into_iter().map(of_replica).collect(),
-        disk: store.gauge().room(),
-    }
 }
 
 async fn propose(

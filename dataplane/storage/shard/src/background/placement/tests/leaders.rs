@@ -49,7 +49,7 @@ fn a_node_that_may_not_lead_gives_up_only_its_own_ranges_and_gets_them_back() {
 #[test]
 fn a_node_of_the_last_release_gets_no_range_that_it_would_hand_back() {
     let mut cluster = ranges_of_first(3, StoreKind::Inbox);
-    cluster.placements[2].leads_by_layout = false;
+    cluster.placements[2].is_of_last_release = true;
     cluster.settle();
     let leads = [1, 2, 3].map(|node| cluster.leads(NodeId(node), &[1, 2, 3].map(NodeId)));
     assert_eq!(leads, [2, 1, 0]);
