@@ -103,7 +103,12 @@ impl TenantPlacement {
                 .unwrap_or_default(),
         });
         let takes_part = |one: &TenantNode| {
-            one.load != Load::default() || ranges.iter().any(|range| range.has_member(&one.node))
+            // Nearly all nodes would serve it.
+            let idle = Load {
+                serves_devices: one.load.serves_devices,
+                ..Load::default()
+            };
+            one.load != idle || ranges.iter().any(|range| range.has_member(&one.node))
         };
         let nodes = nodes.filter(takes_part).collect();
         Self { nodes, ranges }
@@ -126,16 +131,10 @@ mod tests {
             replicas: vec![serde_json::from_value(replica).unwrap()],
             ..TenantReport::default()
         };
-        let mut former_server = TenantReport::default();
-        former_server.load.connections = 5;
+        let (mut idle, mut with_devices) = (TenantReport::default(), TenantReport::default());
+        (idle.load.serves_devices, with_devices.load.connections) = (true, 5);
         let members = members(&[true; 5]);
-        let reports = [
-            Some(voter),
-            None,
-            Some(TenantReport::default()),
-            Some(former_server),
-            None,
-        ];
+        let reports = [Some(voter), None, Some(idle), Some(with_devices), None];
         let placement = TenantPlacement::new(&Vec::from_iter(members.iter().zip(reports)));
         let nodes = placement
             .nodes
