@@ -450,8 +450,12 @@ impl Round<'_> {
                 .iter()
                 .any(|one| one.node == *node && one.dedicated_to.is_some())
         };
+        let mut replicas = placement
+            .ranges
+            .iter()
+            .flat_map(|range| range.voters.iter().chain(&range.learners));
         ensure!(
-            placement.nodes.iter().all(|one| is_dedicated(&one.node)),
+            replicas.all(is_dedicated),
             "common nodes still have the tenant: {placement:?}"
         );
         for node in dedicated {
