@@ -2,7 +2,7 @@
 //!
 //! ```text
 //! Connecting ──CONNECT accepted──> Serving ──DISCONNECT, error, ended by the server──> Closing ──> Detaching
-//!     └──> refused, lost, or forwarded to another node
+//!     └──> refused or lost
 //! ```
 //! Each phase is a type that consumes the one before it. Two parts pass from one to the next: the [`Link`] to the client, which
 //! ends with the stream, and the [`Session`], which begins with the CONNACK.

@@ -5,7 +5,7 @@
 //!                        control plane ─^
 //! ```
 //! Each request is carried out by an MQTT client inside the node, on an **inner connection**. So logins, policies, limits,
-//! durability, metering and forwarding to other nodes are those of the front end.
+//! durability, metering and delivery to other nodes are those of the front end.
 //!
 //! # Contents
 //! - [`HttpPort`]: the HTTP connections of one port. Start reading at `routes`.

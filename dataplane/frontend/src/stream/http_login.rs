@@ -17,8 +17,7 @@ use crate::state::FrontendState;
 /// or when an issuer withdraws a key.
 const ISSUED_LOGIN_AGE_MAX: Duration = Duration::from_mins(1);
 
-/// Who an inner connection has logged in as, and under which configuration. It is known also on a node that forwards the
-/// connection.
+/// Who an inner connection has logged in as, and under which configuration.
 #[derive(Debug)]
 pub struct HttpLogin {
     state: Arc<FrontendState>,

@@ -1,6 +1,6 @@
 //! Reads what tenants have used, for their history and their bills.
 //!
-//! Traffic and time count on the node that serves the connection, so a forwarded connection and a message between nodes count
+//! Traffic and time count on the node that serves the connection, so a message between nodes counts
 //! once. Peaks are those of the whole cluster. Several nodes may report the same peak, because only the largest is kept.
 
 use std::collections::HashSet;

@@ -66,7 +66,7 @@ pub(crate) struct Machine {
     logs_due: Arc<DueTenants>,
     /// Set when a full scan of the rows is needed.
     full_scan_due: Arc<AtomicBool>,
-    /// Then readers are woken by notices, so commits must not wake them too.
+    /// In a cluster, notices wake the readers, so commits must not wake them too.
     is_in_cluster: bool,
     asserts_invariants: bool,
     incidents: Arc<Incidents>,
@@ -143,8 +143,8 @@ impl Machine {
         }
     }
 
-    pub(crate) const fn in_cluster(mut self, are_remote: bool) -> Self {
-        self.is_in_cluster = are_remote;
+    pub(crate) const fn in_cluster(mut self, is_in_cluster: bool) -> Self {
+        self.is_in_cluster = is_in_cluster;
         self
     }
 

@@ -81,7 +81,7 @@ impl Connecting {
             () = cut_off(&state, tenant.id) => return Err(unavailable(&Transient::NoLease)),
             () = self.closed_by_client() => {
                 let text = "the client closed the connection before its session was open";
-                // A forwarded device may still read this, if only its forwarding node seemed lost. It must try again.
+                // A client that has closed only its sending side still reads this. It may try again.
                 return Err(Refusal::new(ReasonCode::ServerUnavailable, text));
             }
         };
