@@ -172,6 +172,7 @@ impl NeighbourOptions {
         quiet: &User,
         noisy: &[&User],
     ) -> anyhow::Result<Measurement> {
+        shape.prepare(noisy).await?;
         let before = self.quiet(quiet).await?;
         let noise = Noise::start(shape, noisy)?;
         tokio::time::sleep(LEAD).await;

@@ -5,6 +5,7 @@ use std::sync::atomic::{AtomicU64, Ordering};
 
 use anyhow::Context as _;
 use bytes::{Bytes, BytesMut};
+use futures_util::future::try_join_all;
 use serde::Serialize;
 use serde_json::json;
 use tessera_mqtt::{
@@ -16,6 +17,7 @@ use tokio::net::TcpStream;
 use tokio::runtime::{Builder, Runtime};
 
 use super::tenant::User;
+use crate::client::Client;
 use crate::client::VERSION;
 use crate::http_client::HttpTarget;
 use crate::target::Target;
@@ -28,8 +30,9 @@ const HTTP_CLIENTS: usize = 64;
 const WRITE_BYTES: usize = 4_096;
 /// The payload of [`Shape::LargeStoredMessages`].
 const PICTURE_BYTES: usize = 16_000_000;
-/// One of the four retained messages of [`Shape::FirmwareOfManyTenants`].
-const FIRMWARE_PIECE_BYTES: usize = 512 << 10;
+/// The retained messages of each tenant in [`Shape::FirmwareOfManyTenants`].
+const FIRMWARE_PIECES: u64 = 4;
+const FIRMWARE_PIECE_BYTES: u64 = 512 << 10;
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, clap::ValueEnum)]
 #[serde(rename_all = "kebab-case")]
@@ -67,8 +70,6 @@ enum Act {
     Read,
     /// Subscribes to everything and reads nothing.
     Stall { is_stored: bool },
-    /// Sends these bytes once, and stays.
-    Send(Bytes),
     /// Starts a persistent session, reads so many bytes of what is retained, and closes the connection.
     Fetch(u64),
     /// Closes the connection.
@@ -146,6 +147,14 @@ impl Shape {
         }
     }
 
+    /// Stores what the load reads.
+    pub(super) async fn prepare(self, users: &[&User]) -> anyhow::Result<()> {
+        if self == Self::FirmwareOfManyTenants {
+            try_join_all(users.iter().map(|user| store_firmware(user))).await?;
+        }
+        Ok(())
+    }
+
     /// How many clients do what.
     fn acts(self) -> anyhow::Result<Vec<(usize, Act)>> {
         let flood = |bytes, qos| repeat(&[publish(message("t", bytes, qos)?)]);
@@ -196,7 +205,9 @@ impl Shape {
             }
             Self::Rest => Vec::new(),
             Self::HttpPublishes => vec![(1, Act::Read)],
-            Self::FirmwareOfManyTenants => firmware()?,
+            Self::FirmwareOfManyTenants => {
+                vec![(4, Act::Fetch(FIRMWARE_PIECES * FIRMWARE_PIECE_BYTES))]
+            }
         })
     }
 }
@@ -226,7 +237,7 @@ impl Act {
             Self::Stall { .. } | Self::Fetch(_) => {
                 encoded(&[connect, subscribe("#", Qos::AtLeastOnce)?])
             }
-            Self::Repeat(_) | Self::Send(_) | Self::Leave { .. } => encoded(&[connect]),
+            Self::Repeat(_) | Self::Leave { .. } => encoded(&[connect]),
         }
     }
 
@@ -251,7 +262,6 @@ impl Act {
             Self::Leave { .. } => Ok(()),
             Self::Stall { .. } => std::future::pending().await,
             Self::Read | Self::Fetch(_) => reading.await,
-            Self::Send(bytes) => tokio::try_join!(reading, writer.write_all(bytes)).map(drop),
             Self::Repeat(bytes) => {
                 let writing = async {
                     while writer.write_all(bytes).await.is_ok() {
@@ -264,23 +274,13 @@ impl Act {
     }
 }
 
-fn firmware() -> anyhow::Result<Vec<(usize, Act)>> {
-    let pieces = (0..4).map(|at| {
-        let piece = message(
-            &format!("firmware/{at}"),
-            FIRMWARE_PIECE_BYTES,
-            Qos::AtLeastOnce,
-        )?;
-        Ok(publish(Message {
-            retain: true,
-            ..piece
-        }))
-    });
-    let file = encoded(&pieces.collect::<anyhow::Result<Vec<_>>>()?)?;
-    Ok(vec![
-        (4, Act::Fetch(file.len() as u64)),
-        (1, Act::Send(file)),
-    ])
+async fn store_firmware(user: &User) -> anyhow::Result<()> {
+    let piece = "x".repeat(FIRMWARE_PIECE_BYTES.try_into()?);
+    let mut factory = Client::connect(&user.devices, "factory").await?;
+    for at in 0..FIRMWARE_PIECES {
+        factory.retain(&format!("firmware/{at}"), &piece).await?;
+    }
+    factory.disconnect().await
 }
 
 /// Half of the clients send single messages, and the others full batches.

@@ -3,6 +3,7 @@
 //! Publishers put live messages into the outbox themselves. The connection adds the others while the client has room: those of
 //! its stored `queue`, `retained` ones, and those that wait for any member of a `shared` subscription.
 
+mod bulk;
 mod queue;
 mod retained;
 mod shared;

@@ -31,7 +31,7 @@ const BUSY_BYTES: u16 = u16::MAX;
 /// The cost of reading or writing once.
 const SYSTEM_CALL_COST: usize = 10;
 /// This many bytes that are read or written cost one unit more.
-const BYTES_PER_UNIT: usize = 512;
+pub(super) const BYTES_PER_UNIT: usize = 512;
 /// The cost of a stored copy of a message.
 const STORED_COST: usize = 20;
 /// The cost of a row that is searched with a query. The leader copies and sends it, and this node decodes and searches it again.

@@ -6,6 +6,7 @@
 //!
 //! Work is counted in the units of `connection::turn`. One is about a microsecond.
 
+mod bulk_line;
 mod control;
 mod shares;
 
@@ -20,6 +21,7 @@ use tokio::runtime::Handle;
 use tokio::sync::{Notify, Semaphore};
 use tokio::time::{Instant, sleep_until, timeout};
 
+use self::bulk_line::BulkLine;
 use self::control::Check;
 use self::shares::Shares;
 use crate::metrics::Gauge;
@@ -48,6 +50,8 @@ pub(crate) struct Throttle {
     has_active: Notify,
     /// Notified when a tenant reaches [`BUSY_UNITS`].
     has_busy: Notify,
+    /// Of the payers that are throttled.
+    bulk_lines: Mutex<BTreeMap<Payer, Arc<BulkLine>>>,
 }
 
 /// How much one tenant does, and may do.
@@ -87,6 +91,22 @@ impl Throttle {
         }
     }
 
+    /// `None`: the payer is not throttled.
+    pub(crate) fn bulk_line(&self, payer: Payer) -> Option<Arc<BulkLine>> {
+        self.bulk_lines.lock().get(&payer).cloned()
+    }
+
+    /// Returns whether any payer is throttled.
+    fn update_bulk_lines(&self, shares: &Shares) -> bool {
+        let mut lines = self.bulk_lines.lock();
+        for payer in shares.throttled_payers() {
+            let line = lines.entry(payer);
+            line.or_insert_with(|| Arc::new(BulkLine::new()));
+        }
+        lines.retain(|payer, line| line.set_rate_max(shares.rate_max_of_payer(*payer)));
+        !lines.is_empty()
+    }
+
     /// Checks for ever. `throttled_count` shows how many tenants are throttled.
     pub(crate) async fn watch(
         &self,
@@ -97,7 +117,7 @@ impl Throttle {
         let mut shares = Shares::new(workers * RATE_MIN_PER_WORKER);
         let (mut throttled, mut checks) = (BTreeMap::new(), Checks::new());
         loop {
-            if throttled.is_empty() {
+            if !self.update_bulk_lines(&shares) && throttled.is_empty() {
                 self.has_active.notified().await;
                 let busy = timeout(QUIET_WAIT_MAX, self.has_busy.notified());
                 busy.await.unwrap_or_default();

@@ -1,13 +1,17 @@
 //! A client that sends many packets at once lets others go first, whatever the packets are. Its messages still arrive.
 
+use std::pin::pin;
+
 use bytes::BytesMut;
+use futures_util::FutureExt as _;
+use futures_util::future::try_join_all;
 use tessera_mqtt::{Packet, ProtocolVersion, Publish, Qos, Subscribe, SubscribeFilter, encode};
 use tessera_mqtt::{ReasonCode, SubscriptionOptions, Unsubscribe, UnsubscribeFilter};
 use tessera_tenancy::{Action, Effect, LimitValues};
 
-use crate::client::{Hello, id, message, text};
+use crate::client::{Hello, id, message, subscription, text};
 use crate::clock::{step, until};
-use crate::harness::{ACME, Harness, purge, set_policy, set_tenant};
+use crate::harness::{ACME, BETA, Harness, purge, set_policy, set_tenant};
 use crate::reauthorised::denied;
 
 // One thread: the node finds the bytes of both clients at the same moment.
@@ -151,4 +155,43 @@ async fn other_tasks_run_while_a_queue_of_denied_messages_is_skipped() {
     let (_reader, first_count) = tokio::join!(harness.connected(&hello), first_count);
     assert!(first_count < DENIED.into(), "{first_count}");
     until(|| denied(&harness) >= DENIED.into()).await;
+}
+
+// One thread: what is delivered between two answers to a ping has kept the ping waiting.
+#[tokio::test(start_paused = true)]
+async fn a_ping_does_not_wait_for_a_fleet_that_fetches_its_firmware() {
+    const FLEET: [&str; 12] = ["a", "b", "c", "d", "e", "f", "g", "h", "i", "j", "k", "l"];
+    const PIECES: usize = 8;
+    for hello in [Hello::new(ACME, "any"), Hello::persistent(ACME, "any")] {
+        let harness = Harness::start().await;
+        harness.change(set_tenant(ACME, LimitValues::default()));
+        let (mut factory, piece) = (harness.device().await, "x".repeat(64 * 1024));
+        for number in 0..PIECES {
+            factory.retain(&format!("firmware/{number}"), &piece).await;
+        }
+        let mut quiet = harness.connected(&Hello::new(BETA, "quiet")).await;
+        let mut fleet = Vec::new();
+        for name in FLEET {
+            fleet.push(harness.connected(&hello.named(name)).await);
+        }
+        let fetching = fleet.into_iter().map(|mut device| {
+            tokio::spawn(async move {
+                let options = SubscriptionOptions::new(Qos::AtLeastOnce);
+                device.send(&subscription("#", options, None)).await;
+                assert!(matches!(device.next().await, Packet::SubAck(_)));
+                device.receive_all(PIECES).await;
+            })
+        });
+        let mut fetched = pin!(try_join_all(fetching));
+        let delivered = || harness.frontend.metrics().messages_delivered.get();
+        while (&mut fetched).now_or_never().transpose().unwrap().is_none() {
+            let before = delivered();
+            quiet.expect_nothing().await;
+            let meanwhile = delivered() - before;
+            assert!(meanwhile <= 2 * FLEET.len() as u64, "{meanwhile}");
+            if meanwhile == 0 {
+                step().await;
+            }
+        }
+    }
 }

@@ -48,7 +48,7 @@ impl PageQuery {
     pub(crate) fn run(&self, rows: &dyn Rows, tenant: TenantId) -> Result<Matches, RowError> {
         let after = self.after.clone();
         let mut search = Search::new(tenant, &self.filter, after, self.limit, self.now_ms);
-        search.page.bytes_to_read = query_bytes_max(tenant);
+        search.read_at_most(query_bytes_max(tenant));
         Ok(match search.step(rows, &mut StepBudget::untimed())? {
             ControlFlow::Break(page) => page,
             ControlFlow::Continue(()) => Matches {
@@ -116,6 +116,11 @@ impl Search {
                 found: Matches::default(),
             },
         }
+    }
+
+    /// Ends a step when it has read rows with so many bytes, and a later one at once.
+    pub(crate) const fn read_at_most(&mut self, bytes: usize) {
+        self.page.bytes_to_read = bytes;
     }
 
     /// Bounds the rows of the page also if none of them matches.

@@ -40,6 +40,9 @@ pub use backup::{RetainedPage, RetainedPages, with_times_shifted};
 /// A round of expiry. The position in a shard is the next tenant.
 type Round = ExpiryRound<[u8; 16]>;
 
+/// What a search reads on the thread of its caller, beyond the first row.
+const AT_ONCE_BYTES_MAX: usize = 64 * 1024;
+
 /// The retained messages on this node. Cheap to clone.
 #[derive(Clone)]
 pub struct Retain {
@@ -449,6 +452,7 @@ impl Retain {
             return Ok(None);
         }
         let mut search = Search::new(tenant, filter, None, limit, now_ms);
+        search.read_at_most(AT_ONCE_BYTES_MAX);
         let step = self.store.read(tenant, |rows| search.step(rows, budget))?;
         Ok(step.break_value().filter(|page| page.unloaded.is_none()))
     }

@@ -265,8 +265,8 @@ impl DiskFile for RealFile {
     }
 
     fn write(&self, offset: u64, data: &[u8]) -> io::Result<()> {
-        self.file.write_all_at(data, offset)?;
-        self.steps.after_write(&self.file, data.len())
+        let write = |offset, part: &[u8]| self.file.write_all_at(part, offset);
+        self.steps.write(&self.file, (offset, data), write)
     }
 
     fn sync(&self) -> io::Result<()> {

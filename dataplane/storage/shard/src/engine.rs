@@ -116,6 +116,7 @@ impl Engine {
             layouts: Arc::default(),
             payers: Payers::default(),
             pace: Arc::default(),
+            applied_log_bytes: Arc::default(),
         };
         let engine = OpenEngine {
             walks: Walks::new(workers, setup.payers.clone()),

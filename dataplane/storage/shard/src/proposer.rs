@@ -5,13 +5,13 @@
 //! collected until then. And while commands arrive all the time, batches wait for the pace of their
 //! leader (`linger`). Under load, batches therefore become larger. The number of batches in
 //! flight and their bytes (`window`) are limited, so that commands wait here, in fair queues, and not in Raft.
-//! Parts of large payloads keep a distance from each other (`attachments`). A caller may use a wait to
+//! Big commands keep a distance from each other (`bulk`). A caller may use a wait to
 //! collect more work for its command (`deferred`).
 //!
 //! Batches are sent to the leader, on this or another node. A batch is sent again with the same
 //! number if the leader did not accept it, lost it or did not answer in time; see `in_flight`.
 
-mod attachments;
+mod bulk;
 mod deferred;
 mod destination;
 mod forming;
@@ -48,7 +48,7 @@ use crate::machine::Scope;
 use crate::network::link::GroupLink;
 use crate::network::remote_range::RemoteRange;
 use crate::options::{COMMAND_BYTES_MAX, EngineOptions};
-use crate::proposer::attachments::AttachmentPace;
+use crate::proposer::bulk::BulkPauses;
 use crate::proposer::deferred::DeferredSubmit;
 use crate::proposer::destination::Destination;
 use crate::proposer::in_flight::{BatchInFlight, BatchesInFlight};
@@ -125,7 +125,7 @@ struct Queue {
     linger: Linger,
     /// That of the last batch that was formed.
     timing: BatchTiming,
-    attachments: AttachmentPace,
+    bulk: BulkPauses,
     /// Set when a leader did not accept a batch.
     redirect: Option<Redirect>,
     /// Set when this node has learnt of a new leader.
@@ -227,7 +227,7 @@ impl Proposer {
                 window: Window::new(limits.in_flight_bytes_max, Instant::now()),
                 linger: Linger::new(Instant::now()),
                 timing: BatchTiming::AtOnce,
-                attachments: AttachmentPace::Ready,
+                bulk: BulkPauses::new(),
                 redirect: None,
                 new_leader: None,
                 progress_at: Instant::now(),
@@ -434,30 +434,22 @@ impl Queue {
         let batch = self.in_flight.complete(number)?;
         self.window
             .note_answer(batch.formed_at, self.progress_at, wanted_bytes);
-        self.attachments
-            .note_answer(number, batch.formed_at, self.progress_at);
+        self.bulk
+            .note_answer(batch.bytes, self.progress_at - batch.formed_at);
         Some(batch)
-    }
-
-    /// How many attachments the next batch may have.
-    fn attachments_allowed(&self) -> usize {
-        self.attachments.allowed(self.waiting.attached_bytes())
     }
 
     /// Whether a batch would get a command now.
     fn has_ready_commands(&self) -> bool {
-        match self.attachments_allowed() {
-            0 => self.waiting.has_next_without_attachment(),
-            1.. => !self.waiting.is_empty(),
+        match self.bulk.until() {
+            Some(_) => self.waiting.has_next_without_bulk(),
+            None => !self.waiting.is_empty(),
         }
     }
 
     /// Whether the waiting commands fill a batch.
     fn has_full_batch(&self) -> bool {
-        let deferred_bytes = match self.attachments_allowed() {
-            0 => self.waiting.attached_bytes(),
-            1.. => 0,
-        };
+        let deferred_bytes = self.bulk.until().map_or(0, |_| self.waiting.bulk_bytes());
         self.waiting.bytes() - deferred_bytes >= self.window.batch_bytes()
     }
 

@@ -4,7 +4,7 @@
 //! - `map` knows which ranges there are and who leads them. Each has a proposer of the same kind as that of a replica, so
 //!   commands are applied once and in order, also when a range is split or gets another leader.
 //! - `query` gets copies of rows from a leader. Each answer names a log index, and each query names the largest one so far.
-//!   So the node reads its own writes and never goes back in time, as with a replica.
+//!   So the node reads its own writes and never goes back in time, as with a replica. `query_permits` bounds the open ones.
 //! - `watch` keeps one call open for each range, with which the leader sends its notices. `watch_positions` knows how
 //!   far they have come for each key.
 //! - `own_replicas` lets a replica on this node answer queries and watches, while it keeps up with the leader.
@@ -13,17 +13,17 @@ mod frozen;
 mod map;
 mod own_replicas;
 mod query;
+mod query_permits;
 mod watch;
 mod watch_positions;
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeSet;
 use std::fmt;
 use std::sync::atomic::AtomicU64;
-use std::sync::{Arc, OnceLock, Weak};
+use std::sync::{Arc, OnceLock};
 
 use parking_lot::{Mutex, RwLock};
-use tessera_tenancy::{NodeId, TenantId};
-use tokio::sync::Semaphore;
+use tessera_tenancy::NodeId;
 use tokio::task::JoinSet;
 
 use crate::commands::rerouting::Rerouting;
@@ -59,8 +59,7 @@ pub(crate) struct RemoteStore {
     pub(crate) version: AtomicU64,
     /// Full while the disk of any leader is.
     pub(crate) disk: tokio::sync::watch::Sender<DiskState>,
-    /// Bounds the open queries of each tenant that has any.
-    query_permits: Mutex<BTreeMap<TenantId, Weak<Semaphore>>>,
+    query_permits: query_permits::QueryPermits,
     /// `None` after the store was closed.
     tasks: Mutex<Option<JoinSet<()>>>,
 }
@@ -100,7 +99,7 @@ impl RemoteStore {
             ranges: RwLock::default(),
             version: AtomicU64::new(0),
             disk: tokio::sync::watch::Sender::default(),
-            query_permits: Mutex::default(),
+            query_permits: query_permits::QueryPermits::default(),
             tasks: Mutex::new(Some(JoinSet::new())),
         });
         store.spawn(map::keep_current(Arc::downgrade(&store), link));

@@ -68,6 +68,8 @@ pub(crate) struct ReplicaSetup {
     pub(crate) layouts: Arc<OnceLock<Layouts>>,
     pub(crate) payers: Payers,
     pub(crate) pace: Arc<Pace>,
+    /// Of all stores.
+    pub(crate) applied_log_bytes: Arc<AtomicU64>,
 }
 
 impl ReplicaSetup {

@@ -1,7 +1,7 @@
 //! The engine as a whole: on real files, on a disk that loses what was not synced, and killed.
 
 mod after_split;
-mod attachments;
+mod bulk;
 pub(crate) mod cluster;
 mod conformance;
 mod crash;

@@ -10,6 +10,7 @@ use tessera_session::{Delivery, Grant, Sequence};
 use tessera_shard::ReadError;
 use tessera_store_base::payloads::PayloadRef;
 
+use super::bulk::Taken;
 use crate::connection::Session;
 use crate::connection::session::completions::{Completion, RemoteFetch};
 use crate::connection::session::inbox::RETRY_PAUSE;
@@ -34,12 +35,25 @@ impl Session {
         if !new.is_empty() {
             send_current_values(state, &self.tenant, &self.outbox, &new);
         }
-        let mut moved = self.send_retained_messages(state);
+        if self.inbox.is_between_turns {
+            return false;
+        }
+        // Each has a turn of its own, so that neither waits for the end of the other.
+        let (mut retained, mut queued) = (Taken::default(), Taken::default());
+        let moved = self.send_retained_messages(state, &mut retained);
+        let moved = self.send_queued_messages(state, &mut queued) || moved;
+        self.pause_after(state, &retained.and(&queued));
+        moved
+    }
+
+    /// `true`: some were moved into the outbox.
+    fn send_queued_messages(&mut self, state: &Arc<FrontendState>, taken: &mut Taken) -> bool {
+        let mut moved = false;
         while self.inbox.may_have_more() && self.inbox.has_queue() {
             let room = self
                 .outbox
                 .inspect(|outbound, _bytes| outbound.window_room());
-            if room == 0 || self.inbox.is_fetch_suspended {
+            if room == 0 || self.inbox.is_fetch_suspended || taken.ends_turn() {
                 self.inbox.is_caught_up &= room > 0 && state.inbox.is_remote();
                 return moved;
             }
@@ -54,7 +68,7 @@ impl Session {
                 Ok(fetched) if fetched.next == self.inbox.next_fetch => self.note_caught_up(state),
                 Ok(fetched) => {
                     let first = self.inbox.next_fetch;
-                    let has_room = self.deliver_fetched(state, &fetched, state.clock.now());
+                    let has_room = self.deliver_fetched(state, &fetched, state.clock.now(), taken);
                     // Under a limit, the outbox can stay full after it was taken from.
                     moved |= !fetched.messages.is_empty() && self.inbox.next_fetch != first;
                     if !has_room {
@@ -156,8 +170,10 @@ impl Session {
     /// Fetches the message while its payload is in memory.
     pub(crate) fn note_loaded(&mut self, state: &Arc<FrontendState>, payload: Option<Bytes>) {
         self.inbox.is_fetch_suspended = false;
-        self.fill_outbox(state);
+        let mut taken = Taken::default();
+        self.send_queued_messages(state, &mut taken);
         drop(payload);
+        self.pause_after(state, &taken);
     }
 
     /// Takes the messages that another node has read.
@@ -165,8 +181,10 @@ impl Session {
         self.inbox.is_fetch_suspended = false;
         match &fetch.outcome {
             Ok(fetched) => {
+                let mut taken = Taken::default();
                 let is_taken = fetched.next == self.inbox.next_fetch
-                    || self.deliver_fetched(state, fetched, fetch.read_at);
+                    || self.deliver_fetched(state, fetched, fetch.read_at, &mut taken);
+                self.pause_after(state, &taken);
                 self.inbox.available |= !(is_taken && fetched.is_last);
                 if !self.inbox.available {
                     self.note_caught_up(state);
@@ -185,6 +203,7 @@ impl Session {
         state: &Arc<FrontendState>,
         fetched: &Fetched,
         read_at: Duration,
+        taken: &mut Taken,
     ) -> bool {
         let is_taken = match self.denied(state, fetched) {
             Ok(denied) if !denied.is_empty() && self.must_return_shared(fetched) => {
@@ -210,6 +229,10 @@ impl Session {
             state
                 .inbox
                 .note_withheld(&self.inbox.session, self.inbox.next_fetch);
+        }
+        let is_passed = |queued: &&Queued| queued.sequence < self.inbox.next_fetch;
+        for queued in fetched.messages.iter().take_while(is_passed) {
+            taken.add(&queued.message);
         }
         is_taken
     }

@@ -21,6 +21,7 @@ use tessera_session::{Delivery, Grant, delivered_qos};
 use tessera_shard::{ReadError, StepBudget};
 use tessera_tenancy::TenantId;
 
+use super::bulk::Taken;
 use crate::clock::waited;
 use crate::connection::session::completions::Completion;
 use crate::connection::session::replay::{Page, QueuedRetained, Replays, TopicReplay};
@@ -61,7 +62,11 @@ struct Sending {
 
 impl Session {
     /// Sends retained messages while the client takes them, and requests the next page. `true`: some were sent.
-    pub(super) fn send_retained_messages(&mut self, state: &Arc<FrontendState>) -> bool {
+    pub(super) fn send_retained_messages(
+        &mut self,
+        state: &Arc<FrontendState>,
+        taken: &mut Taken,
+    ) -> bool {
         if self.replay.open().is_none() {
             return false;
         }
@@ -71,7 +76,7 @@ impl Session {
             self.replay.note_drained();
         }
         self.forget_lost_retained(state.clock.now());
-        let moved = self.send_pages(state);
+        let moved = self.send_pages(state, taken);
         if self.replay.end_recording() {
             self.outbox.stop_recording();
         }
@@ -113,14 +118,20 @@ impl Session {
         }
     }
 
-    fn send_pages(&mut self, state: &Arc<FrontendState>) -> bool {
+    fn send_pages(&mut self, state: &Arc<FrontendState>, taken: &mut Taken) -> bool {
         let mut moved = false;
-        while self.has_room_for_retained() {
+        while self.has_room_for_retained() && !taken.ends_turn() {
             let replays = self.replay.open_mut();
             let Some(replay) = replays.and_then(|replays| replays.pending.front_mut()) else {
                 return moved;
             };
-            if let Some(retained) = replay.page.pop_front() {
+            // A refused command would have copied its message in vain. And the room is needed by devices that connect.
+            let may_be_queued = self.inbox.is_persistent() && replay.options.qos > Qos::AtMostOnce;
+            if may_be_queued && !replay.page.is_empty() && state.inbox.is_congested(self.tenant.id)
+            {
+                taken.note_congested_inbox();
+            } else if let Some(retained) = replay.page.pop_front() {
+                taken.add(&retained.message);
                 // Such a topic comes from an older version. Many clients close the connection when they get one.
                 let is_wildcard = replay.subscription.filter.has_wildcard();
                 if is_wildcard && retained.message.has_disallowed_characters() {
@@ -162,7 +173,9 @@ impl Session {
     /// Whether more retained messages can be sent now. No signal tells of them.
     pub(crate) fn can_send_retained(&self) -> bool {
         let is_pending = |replays: &Replays| !replays.pending.is_empty();
-        self.replay.open().is_some_and(is_pending) && self.has_room_for_retained()
+        self.replay.open().is_some_and(is_pending)
+            && !self.inbox.is_between_turns
+            && self.has_room_for_retained()
     }
 
     /// Reads the first page of a subscription in this task. `false`: that would take too long.
@@ -457,16 +470,21 @@ impl Serving {
             self.session.replay.set_at_once(None);
             self.write()?;
 
-            let is_reading = |replays: &Replays| replays.is_reading;
-            if !self.session.replay.open().is_some_and(is_reading) || self.is_blocked() {
+            let is_between_turns = self.session.inbox.is_between_turns;
+            let has_more = |replays: &Replays| replays.is_reading || is_between_turns;
+            if !self.session.replay.open().is_some_and(has_more) || self.is_blocked() {
                 return Ok(());
             }
+            self.turn_permit = None;
             let completion = tokio::select! {
                 biased;
                 () = self.session.outbox.woken() => continue,
                 completion = self.session.completions.next() => completion,
                 () = tokio::time::sleep_until(deadline) => return Ok(()),
             };
+            if is_between_turns {
+                self.acquire_turn_permit().await;
+            }
             self.complete(completion)?;
         }
     }

@@ -39,7 +39,7 @@ impl Serving {
     }
 
     /// Waits until this busy connection may have its next turn.
-    pub(super) async fn acquire_turn_permit(&mut self) {
+    pub(crate) async fn acquire_turn_permit(&mut self) {
         let tenant = &self.session.tenant;
         let entering = self.state.turns.enter(tenant.limits.payer(), tenant.id);
         self.turn_permit = Some(entering.await);

@@ -52,6 +52,8 @@ pub(crate) enum Completion {
     Loaded(Option<Bytes>),
     /// The pause after many skipped messages is over.
     SkipPauseOver,
+    /// The pause after many bytes of stored messages is over.
+    NextTurn,
     /// Denied messages of the queue may be dropped below this sequence number.
     DenialsFinal(Result<u64, ConfigLag>),
     /// Retained messages for a new subscription.

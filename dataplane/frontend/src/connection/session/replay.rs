@@ -91,6 +91,12 @@ impl CountedPage {
         Self((!messages.is_empty()).then(|| (messages.into(), Arc::clone(limits))))
     }
 
+    pub(crate) fn is_empty(&self) -> bool {
+        self.0
+            .as_ref()
+            .is_none_or(|(messages, _)| messages.is_empty())
+    }
+
     pub(crate) fn pop_front(&mut self) -> Option<RetainedMessage> {
         let (messages, limits) = self.0.as_mut()?;
         let first = messages.pop_front()?;

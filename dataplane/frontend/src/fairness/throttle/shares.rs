@@ -64,6 +64,15 @@ impl Shares {
             .collect()
     }
 
+    pub(super) fn throttled_payers(&self) -> impl Iterator<Item = Payer> {
+        self.parts.keys().copied()
+    }
+
+    /// `None`: the payer is not throttled.
+    pub(super) fn rate_max_of_payer(&self, payer: Payer) -> Option<u64> {
+        self.payers.rate_max_of(payer)
+    }
+
     /// `None`: the tenant is not throttled.
     pub(super) fn rate_max_of(&self, tenant: TenantId) -> Option<u64> {
         let part = self

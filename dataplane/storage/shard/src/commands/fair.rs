@@ -19,6 +19,8 @@ use crate::machine::Scope;
 /// Bytes that a scope may send in one turn. Small, so that one batch contains commands of many
 /// tenants. A larger command has to wait for several turns.
 pub(crate) const QUANTUM_BYTES: usize = 8 * 1024;
+/// An item of this cost is bulk. A batch may leave it for later, and take those of other scopes.
+pub(crate) const BULK_BYTES_MIN: usize = 64 * 1024;
 
 /// The queues of all scopes. Costs O(1) per command, and memory only for scopes with queued
 /// commands.
@@ -32,6 +34,7 @@ pub(crate) struct FairQueue<T> {
     bytes: usize,
     /// The same without attachments.
     held_bytes: usize,
+    bulk_bytes: usize,
 }
 
 /// What the tenants of one payer have queued.
@@ -72,6 +75,7 @@ impl<T> FairQueue<T> {
             ring: VecDeque::new(),
             bytes: 0,
             held_bytes: 0,
+            bulk_bytes: 0,
         }
     }
 
@@ -114,6 +118,7 @@ impl<T> FairQueue<T> {
         flow.held_bytes += held_bytes;
         self.held_bytes += held_bytes;
         self.bytes += bytes;
+        self.bulk_bytes += bulk_part(bytes);
     }
 
     /// The cost of all queued items.
@@ -121,14 +126,14 @@ impl<T> FairQueue<T> {
         self.bytes
     }
 
-    /// The bytes of their attachments.
-    pub(crate) const fn attached_bytes(&self) -> usize {
-        self.bytes - self.held_bytes
+    /// The cost of those that are bulk.
+    pub(crate) const fn bulk_bytes(&self) -> usize {
+        self.bulk_bytes
     }
 
-    /// Whether a batch without attachments would get an item.
-    pub(crate) fn has_next_without_attachment(&self) -> bool {
-        self.flows.values().any(|flow| !flow.is_at_attachment())
+    /// Whether a batch without bulk would get an item.
+    pub(crate) fn has_next_without_bulk(&self) -> bool {
+        self.flows.values().any(|flow| !flow.is_at_bulk())
     }
 
     /// Whether `scope` may queue an item that costs `bytes`. The mean of what it and its payer have must not be more than would
@@ -162,22 +167,23 @@ impl<T> FairQueue<T> {
     /// Takes the items of the next batch: at most `count_max` items and `bytes_max` bytes, but at
     /// least one item if there is any.
     pub(crate) fn take_batch(&mut self, bytes_max: usize, count_max: usize) -> Vec<(Scope, T)> {
-        self.take_batch_with_attachments(bytes_max, count_max, usize::MAX)
+        self.take_batch_with_bulk(bytes_max, count_max, usize::MAX)
     }
 
-    /// The same with at most `attachments_max` attachments. A scope whose next item would exceed that misses its turn.
-    pub(crate) fn take_batch_with_attachments(
+    /// The same with at most `bulk_max` bulk items. A scope whose next item would exceed that misses its turn.
+    pub(crate) fn take_batch_with_bulk(
         &mut self,
         bytes_max: usize,
         count_max: usize,
-        attachments_max: usize,
+        bulk_max: usize,
     ) -> Vec<(Scope, T)> {
         let mut batch = Batch {
             items: Vec::new(),
             bytes: 0,
             bytes_max,
             count_max,
-            attachments_left: attachments_max,
+            bulk_left: bulk_max,
+            bulk_bytes: 0,
         };
         let mut deferred = Vec::new();
         while let Some(payer) = self.ring.pop_front() {
@@ -193,6 +199,7 @@ impl<T> FairQueue<T> {
             share.ring.push_back(scope);
         }
         self.bytes -= batch.bytes;
+        self.bulk_bytes -= batch.bulk_bytes;
         batch.items
     }
 
@@ -237,7 +244,7 @@ impl<T> FairQueue<T> {
 
     /// Takes all items, scope by scope.
     pub(crate) fn drain(&mut self) -> Vec<T> {
-        (self.bytes, self.held_bytes) = (0, 0);
+        (self.bytes, self.held_bytes, self.bulk_bytes) = (0, 0, 0);
         let shares = self.ring.drain(..);
         let shares = shares.filter_map(|payer| self.shares.remove(&payer));
         let scopes = shares.flat_map(|share| share.ring);
@@ -247,6 +254,11 @@ impl<T> FairQueue<T> {
             .map(|item| item.value)
             .collect()
     }
+}
+
+/// What an item of this cost adds to the bytes of bulk.
+const fn bulk_part(bytes: usize) -> usize {
+    if bytes >= BULK_BYTES_MIN { bytes } else { 0 }
 }
 
 fn payer_of(payers: &Payers, scope: Scope) -> Option<Payer> {
@@ -261,7 +273,8 @@ struct Batch<T> {
     bytes: usize,
     bytes_max: usize,
     count_max: usize,
-    attachments_left: usize,
+    bulk_left: usize,
+    bulk_bytes: usize,
 }
 
 impl<T> Batch<T> {
@@ -277,22 +290,22 @@ enum TurnEnd {
     Empty,
     /// The rest of the quantum is too small for the next item.
     Spent,
-    /// The next item has an attachment, and the batch takes no more of those.
+    /// The next item is bulk, and the batch takes no more of those.
     Deferred,
     /// The next item does not fit into the batch. The turn continues in the next batch.
     BatchFull,
 }
 
 impl<T> Flow<T> {
-    fn is_at_attachment(&self) -> bool {
+    fn is_at_bulk(&self) -> bool {
         self.waiting
             .front()
-            .is_some_and(|item| item.bytes > item.held_bytes)
+            .is_some_and(|item| item.bytes >= BULK_BYTES_MIN)
     }
 
     fn serve(&mut self, batch: &mut Batch<T>) -> TurnEnd {
         // A missed turn earns no quantum, or the scope could send a burst afterwards.
-        if batch.attachments_left == 0 && self.is_at_attachment() {
+        if batch.bulk_left == 0 && self.is_at_bulk() {
             return TurnEnd::Deferred;
         }
         if !self.mid_turn {
@@ -303,8 +316,8 @@ impl<T> Flow<T> {
             bytes, held_bytes, ..
         }) = self.waiting.front()
         {
-            let attachments = usize::from(bytes > held_bytes);
-            if attachments > batch.attachments_left {
+            let bulk = usize::from(bytes >= BULK_BYTES_MIN);
+            if bulk > batch.bulk_left {
                 return TurnEnd::Deferred;
             }
             if !batch.has_room(bytes) {
@@ -317,7 +330,8 @@ impl<T> Flow<T> {
             self.deficit -= bytes;
             self.held_bytes -= held_bytes;
             batch.bytes += bytes;
-            batch.attachments_left -= attachments;
+            batch.bulk_left -= bulk;
+            batch.bulk_bytes += bulk_part(bytes);
             batch.items.extend(
                 self.waiting
                     .pop_front()

@@ -21,8 +21,7 @@ pub struct Submission {
     /// The encoded command. At most [`COMMAND_BYTES_MAX`](crate::options::COMMAND_BYTES_MAX).
     pub command: Bytes,
     /// The end of the command, if the caller has it in memory anyway and bounds that memory itself. It is not copied
-    /// while the command waits, so it does not count for the limit of the queue. Attachments are sent slowly enough to
-    /// leave the disk to other commands.
+    /// while the command waits, so it does not count for the limit of the queue.
     pub attachment: Bytes,
     /// Decides whether the command is accepted when the disk is full.
     pub disk_use: DiskUse,

@@ -248,9 +248,11 @@ impl StorageBackend for ReservedFile {
     }
 
     fn write(&self, offset: u64, data: &[u8]) -> Result<(), BackendError> {
-        self.reserve
-            .until_written(|| Ok(self.file.write(offset, data)?))?;
-        Ok(self.steps.after_write(&self.plain, data.len())?)
+        let write = |offset, part: &[u8]| {
+            self.reserve
+                .until_written(|| Ok(self.file.write(offset, part)?))
+        };
+        Ok(self.steps.write(&self.plain, (offset, data), write)?)
     }
 
     fn close(&self) -> Result<(), BackendError> {

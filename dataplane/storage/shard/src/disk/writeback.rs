@@ -73,10 +73,23 @@ impl SyncSteps {
         matches!(self.writeback, Writeback::InSteps(_))
     }
 
-    /// Syncs and pauses if a write of so many bytes has completed a step. Blocks.
-    pub(crate) fn after_write(&self, file: &File, bytes: usize) -> io::Result<()> {
-        if self.note_write(bytes) {
-            self.pause(self.sync(file)?);
+    /// Has `write` write the data, and syncs and pauses whenever a step is complete. A page can be larger than a step. Blocks.
+    pub(crate) fn write(
+        &self,
+        file: &File,
+        (mut offset, data): (u64, &[u8]),
+        write: impl Fn(u64, &[u8]) -> io::Result<()>,
+    ) -> io::Result<()> {
+        let part_bytes = match self.has_steps() {
+            true => self.step_bytes.load(Ordering::Relaxed),
+            false => usize::MAX,
+        };
+        for part in data.chunks(part_bytes) {
+            write(offset, part)?;
+            offset += part.len() as u64;
+            if self.note_write(part.len()) {
+                self.pause(self.sync(file)?);
+            }
         }
         Ok(())
     }
@@ -161,6 +174,20 @@ mod tests {
             steps.note_sync(SLOW);
         }
         assert_eq!(syncs(&SyncSteps::new(Writeback::AtCommit), 8 * MIB), 0);
+    }
+
+    #[test]
+    fn a_page_that_is_larger_than_a_step_is_written_in_parts() {
+        let steps = SyncSteps::new(Writeback::InSteps(PauseBudget::default()));
+        steps.step_bytes.store(STEP_BYTES_MIN, Ordering::Relaxed);
+        let (file, parts) = (tempfile::tempfile().unwrap(), Mutex::new(Vec::new()));
+        let write = |offset, part: &[u8]| {
+            parts.lock().push((offset, part.len()));
+            Ok(())
+        };
+        steps.write(&file, (7, &vec![0; MIB]), write).unwrap();
+        let expected = [0, 1, 2, 3].map(|step| (7 + step * STEP_BYTES_MIN as u64, STEP_BYTES_MIN));
+        assert_eq!(*parts.lock(), expected);
     }
 
     #[test]

@@ -12,7 +12,6 @@ mod missing;
 use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
-use std::time::Duration;
 
 use bytes::Bytes;
 use openraft::EntryPayload;
@@ -228,10 +227,7 @@ impl ClosedEngine {
     fn open_stripe(&self, kind: StoreKind, id: u8) -> Result<Stripe, OpenError> {
         let path = stripe_path(&self.folder, kind, id);
         // Nothing is applied here.
-        let policy = CheckpointPolicy {
-            interval: Duration::ZERO,
-            bytes: 0,
-        };
+        let policy = CheckpointPolicy::default();
         Stripe::open(
             &self.storage,
             &path,

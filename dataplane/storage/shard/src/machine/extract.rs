@@ -108,6 +108,11 @@ impl Extract {
         Ok(Self { spans, rows })
     }
 
+    /// Bytes of its values.
+    pub(crate) fn bytes(&self) -> usize {
+        self.rows.values().map(Bytes::len).sum()
+    }
+
     /// The end of the span that has this key.
     fn span_end(&self, key: &[u8]) -> Option<&[u8]> {
         let after = self.spans.partition_point(|(from, _)| from[..] <= *key);

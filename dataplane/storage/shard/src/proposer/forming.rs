@@ -5,7 +5,6 @@ use tokio::time::Instant;
 use crate::clock::Clock;
 use crate::commands::batch::{BatchHeader, EncodedBatch};
 use crate::machine::Scope;
-use crate::proposer::attachments::AttachmentPace;
 use crate::proposer::{BATCH_COMMANDS_MAX, BATCHES_IN_FLIGHT_MAX, Pending, Proposer, Queue};
 
 impl Proposer {
@@ -14,7 +13,7 @@ impl Proposer {
     pub(super) fn form_batches(&self, clock: &Clock, is_local: bool) -> Option<Instant> {
         let deferred_until = self.submit_deferred_if_due();
         let mut queue = self.queue.lock();
-        queue.attachments.advance();
+        queue.bulk.advance();
         if deferred_until.is_some() {
             return deferred_until;
         }
@@ -24,13 +23,7 @@ impl Proposer {
                 return Some(until);
             }
             queue.timing = queue.linger.note_batch(now);
-            let (bytes_max, attachments_max) =
-                (queue.window.batch_bytes(), queue.attachments_allowed());
-            let commands = queue.waiting.take_batch_with_attachments(
-                bytes_max,
-                BATCH_COMMANDS_MAX,
-                attachments_max,
-            );
+            let commands = self.take_commands(&mut queue);
             let epoch = self.extent().epoch;
             let is_current = |(_, pending): &(Scope, Pending)| pending.epoch == epoch;
             if commands.iter().all(is_current) {
@@ -44,6 +37,19 @@ impl Proposer {
             self.add_batch(&mut queue, clock, epoch, commands);
         }
         None
+    }
+
+    /// Takes the commands of the next batch. If one of them is bulk, a pause begins.
+    fn take_commands(&self, queue: &mut Queue) -> Vec<(Scope, Pending)> {
+        let (waiting, bytes_max) = (&mut queue.waiting, queue.window.batch_bytes());
+        let (bulk_before, bulk_max) = (waiting.bulk_bytes(), queue.bulk.until().is_none().into());
+        let commands = waiting.take_batch_with_bulk(bytes_max, BATCH_COMMANDS_MAX, bulk_max);
+        if let taken @ 1.. = bulk_before - waiting.bulk_bytes() {
+            let is_part = commands.iter().any(|(_, one)| !one.attachment.is_empty());
+            let pause = queue.bulk.distance_after(taken, is_part, bulk_before);
+            queue.bulk.begin(self.pace.add_bulk_pause(pause));
+        }
+        commands
     }
 
     fn add_batch(
@@ -66,12 +72,6 @@ impl Proposer {
             time_ms: clock(),
             epoch,
         };
-        if commands
-            .iter()
-            .any(|(_, pending)| !pending.attachment.is_empty())
-        {
-            queue.attachments = AttachmentPace::InFlight(header.number);
-        }
         let parts = commands
             .iter()
             .map(|(scope, pending)| (*scope, &pending.command[..], &pending.attachment[..]));

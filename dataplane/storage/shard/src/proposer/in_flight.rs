@@ -21,7 +21,7 @@ pub(super) struct BatchInFlight {
     pub(super) responders: Vec<Responder>,
     pub(super) formed_at: Instant,
     /// Its share of the bytes that may be in flight.
-    bytes: usize,
+    pub(super) bytes: usize,
     /// Whether an answer is expected. Otherwise the batch has to be sent.
     is_sent: bool,
 }

@@ -16,6 +16,8 @@ use crate::raft::{Raft, RunToCompletion};
 
 /// The time from one release to the next. Timers add about a millisecond.
 pub(crate) const PERIOD: Duration = Duration::from_millis(3);
+/// A pause that has ended this much too late shortens the next one.
+const TIMER_DELAY: Duration = Duration::from_millis(1);
 
 /// A batch on its way into the log of a range.
 pub(crate) struct Write {
@@ -33,6 +35,8 @@ struct State {
     releases: u64,
     /// Each proposer of another node has one request here at most, unless it has given up on one.
     held: Vec<Write>,
+    /// The end of the last pause after a [bulk command](crate::proposer::bulk).
+    bulk_paused_until: Instant,
 }
 
 impl Default for Pace {
@@ -41,6 +45,7 @@ impl Default for Pace {
             next_release: Instant::now(),
             releases: 0,
             held: Vec::new(),
+            bulk_paused_until: Instant::now(),
         }))
     }
 }
@@ -55,6 +60,14 @@ impl Pace {
     /// It may have passed.
     pub(crate) fn next_release(&self) -> Instant {
         self.0.lock().next_release
+    }
+
+    /// Adds a pause behind those of the bulk commands of all shards. Returns when it ends.
+    pub(crate) fn add_bulk_pause(&self, pause: Duration) -> Instant {
+        let (now, mut state) = (Instant::now(), self.0.lock());
+        let earliest = now.checked_sub(TIMER_DELAY).unwrap_or(now);
+        state.bulk_paused_until = state.bulk_paused_until.max(earliest) + pause;
+        state.bulk_paused_until
     }
 
     /// Gives batches to Raft with the next release. The future must run to its end.

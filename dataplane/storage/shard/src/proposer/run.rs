@@ -80,10 +80,8 @@ impl Proposer {
             if activity == Activity::Finished {
                 return;
             }
-            // Not before the batches are sent: the response to a forwarded one may begin a pause.
-            let attachment_at = self.queue.lock().attachments.paused_until();
-            let attachment_at = attachment_at.filter(|_| has_time);
-            let times = [self.retry_at(context, target), lingers_until, attachment_at];
+            let bulk_at = self.queue.lock().bulk.until().filter(|_| has_time);
+            let times = [self.retry_at(context, target), lingers_until, bulk_at];
             let retry_at = times.into_iter().flatten().min();
             tokio::select! {
                 biased;

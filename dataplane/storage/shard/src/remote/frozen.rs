@@ -37,7 +37,7 @@ impl RemoteStore {
             tenant: *tenant.as_bytes(),
         };
         let (view, _) = self
-            .call_range(tenant, Freshness::Committed, request)
+            .call_range(tenant, Freshness::Committed, request, |_| 0)
             .await?;
         let reader = ViewReader {
             link: self.link.clone(),

@@ -1,11 +1,10 @@
 //! Gets copies of rows from this node's replica of their range, or from its leader.
 
-use std::sync::{Arc, Weak};
+use std::sync::Arc;
 use std::time::Duration;
 
 use serde::de::DeserializeOwned;
 use tessera_tenancy::TenantId;
-use tokio::sync::Semaphore;
 use tokio::task::JoinSet;
 use tokio::time::{Instant, sleep};
 
@@ -15,8 +14,6 @@ use crate::machine::extract::{Extract, Freshness, Query};
 use crate::network::remote_range::RemoteRange;
 use crate::wire::{Extracted, RemoteRequest};
 
-/// Open queries of one tenant. Further ones wait, so that they take neither the connection of others nor much memory.
-const OPEN_PER_TENANT_MAX: usize = 32;
 /// For how long a query is repeated: longer than an election.
 const REPEATED_FOR: Duration = Duration::from_secs(5);
 /// How long one call may take. With a confirmation of the leader, that is up to three round trips.
@@ -45,15 +42,17 @@ impl RemoteStore {
         freshness: Freshness,
         query: Query,
     ) -> Result<Extract, ReadError> {
-        let permits = self.permits_of(tenant.whole());
+        let permits = self.query_permits.of_tenant(tenant.whole());
         let _permit = permits.acquire().await;
         let request = |at_least| RemoteRequest::Query {
             tenant: *tenant.as_bytes(),
             at_least,
             query: query.clone(),
         };
-        let (Extracted { extract, index }, range) =
-            self.call_range(tenant, freshness, request).await?;
+        let bytes_of = |answer: &Extracted| answer.extract.bytes();
+        let (Extracted { extract, index }, range) = self
+            .call_range(tenant, freshness, request, bytes_of)
+            .await?;
         range.note_seen(index);
         Ok(extract)
     }
@@ -64,6 +63,7 @@ impl RemoteStore {
         tenant: TenantId,
         freshness: Freshness,
         request: impl Fn(Option<u64>) -> RemoteRequest,
+        bytes_of: fn(&T) -> usize,
     ) -> Result<(T, Arc<RemoteRange>), ReadError> {
         let deadline = Instant::now() + REPEATED_FOR;
         while Instant::now() < deadline {
@@ -78,23 +78,16 @@ impl RemoteStore {
                 {
                     return Ok((answer, range));
                 }
+                let payer = self.setup.payers.of(tenant.whole());
+                let answers = self.query_permits.answers_for(payer, range.leader());
+                let _reserved = answers.reserve().await;
                 if let Some(answer) = range.call_leader(request(at_least), ANSWER_WAIT_MAX).await {
+                    answers.note_answer(bytes_of(&answer));
                     return Ok((answer, range));
                 }
             }
             sleep(RETRY_PAUSE).await;
         }
         Err(ReadError::NotLeader { leader: None })
-    }
-
-    fn permits_of(&self, tenant: TenantId) -> Arc<Semaphore> {
-        let mut all = self.query_permits.lock();
-        if let Some(permits) = all.get(&tenant).and_then(Weak::upgrade) {
-            return permits;
-        }
-        all.retain(|_, permits| permits.strong_count() > 0);
-        let permits = Arc::new(Semaphore::new(OPEN_PER_TENANT_MAX));
-        all.insert(tenant, Arc::downgrade(&permits));
-        permits
     }
 }

@@ -315,6 +315,7 @@ impl OpenStore {
             let policy = CheckpointPolicy {
                 interval: setup.options.checkpoint_interval,
                 bytes: setup.options.checkpoint_bytes,
+                node_log_bytes: setup.applied_log_bytes,
             };
             Stripe::open(
                 &setup.storage,

@@ -8,6 +8,7 @@
 
 use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::sync::Arc;
+use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::Duration;
 
 use parking_lot::{Mutex, MutexGuard, RwLock};
@@ -28,13 +29,20 @@ use crate::state::table::{LOCAL, ROWS, Version};
 const BYTES_PER_CHANGE: usize = 64;
 /// A checkpoint stops pausing when the next one has one part in this many of its bytes, so that the journal has room for both.
 const PAUSING_PART: usize = 3;
+/// The journal has room for the entries of so many files between their checkpoints. If more are busy, each makes them earlier.
+/// Otherwise entries would be written once more, to the archive, and every command would wait for that.
+const FILES_IN_JOURNAL: usize = 2;
+/// That is not worth it for a file with less than one part in this many of a checkpoint's bytes.
+const EARLY_PART: usize = 8;
 
 /// When to make a checkpoint.
-#[derive(Debug, Clone, Copy)]
+#[derive(Debug, Clone, Default)]
 pub(crate) struct CheckpointPolicy {
     pub(crate) interval: Duration,
     /// The bound for the changes in memory, and for the log that a restart has to replay.
     pub(crate) bytes: usize,
+    /// Counts the bytes of the entries that all files of the node apply.
+    pub(crate) node_log_bytes: Arc<AtomicU64>,
 }
 
 /// A state file, as its groups, readers and writers share it.
@@ -63,8 +71,12 @@ pub(super) struct StateFile {
 struct Unsaved {
     /// The time of the first change.
     since: Option<Instant>,
+    /// [`CheckpointPolicy::node_log_bytes`] before it.
+    node_log_bytes_before: u64,
     log_bytes: usize,
     changes: usize,
+    /// The next checkpoint does not wait for the interval.
+    is_due: bool,
     /// [`CheckpointPolicy::bytes`] is reached.
     is_full: bool,
 }
@@ -228,7 +240,7 @@ impl StateFile {
 
     fn next_checkpoint_at(&self) -> Option<Instant> {
         let unsaved = self.unsaved.lock();
-        match unsaved.is_full {
+        match unsaved.is_due {
             true => unsaved.since,
             false => Some(unsaved.since? + self.policy.interval),
         }
@@ -326,18 +338,28 @@ impl ChangeLock<'_> {
     }
 
     fn count(&mut self, tables: &Tables) {
-        let unsaved = &mut *self.unsaved;
-        let before = (unsaved.since, unsaved.is_full);
-        unsaved.since.get_or_insert_with(Instant::now);
+        let (unsaved, policy) = (&mut *self.unsaved, &self.file.policy);
+        let before = (unsaved.since, unsaved.is_due);
+        let added = tables.log_bytes as u64;
+        let of_node = policy.node_log_bytes.fetch_add(added, Ordering::Relaxed);
+        if unsaved.since.is_none() {
+            (unsaved.since, unsaved.node_log_bytes_before) = (Some(Instant::now()), of_node);
+        }
         unsaved.log_bytes += tables.log_bytes;
         unsaved.changes += tables.changes;
         let to_replay = unsaved.log_bytes.max(unsaved.changes * BYTES_PER_CHANGE);
         let bytes = to_replay.max(tables.version.cost());
-        if bytes >= self.file.policy.bytes / PAUSING_PART {
+        unsaved.is_full = bytes >= policy.bytes;
+        let in_journal = match unsaved.log_bytes >= policy.bytes / EARLY_PART {
+            true => of_node + added - unsaved.node_log_bytes_before,
+            false => 0,
+        };
+        let bytes = bytes.max(usize::try_from(in_journal).unwrap_or(usize::MAX) / FILES_IN_JOURNAL);
+        if bytes >= policy.bytes / PAUSING_PART {
             self.file.end_pauses();
         }
-        unsaved.is_full = bytes >= self.file.policy.bytes;
-        if (unsaved.since, unsaved.is_full) != before {
+        unsaved.is_due = bytes >= policy.bytes;
+        if (unsaved.since, unsaved.is_due) != before {
             self.file.wake_checkpoint_writer();
         }
     }

@@ -48,6 +48,7 @@ impl StoreBuilder<Types, LogHandle, StateHandle, Guard> for Builder {
         let policy = CheckpointPolicy {
             interval: Duration::from_secs(5),
             bytes: 1 << 20,
+            node_log_bytes: Arc::default(),
         };
         let path = folder.path().join("state");
         let stripe = Stripe::open(

@@ -22,6 +22,7 @@ async fn has_row(cluster: &mut Cluster, node: u64, extent: &Extent, number: u8) 
     let policy = CheckpointPolicy {
         interval: Duration::from_secs(3_600),
         bytes: 1 << 20,
+        node_log_bytes: Arc::default(),
     };
     let (workers, fence) = (Workers::Tasks, Fence::new());
     let opened = Stripe::open(

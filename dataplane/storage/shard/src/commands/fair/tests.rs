@@ -40,16 +40,16 @@ fn attachments_take_no_room_and_count_for_the_turns() {
 }
 
 #[test]
-fn others_pass_a_deferred_attachment_and_its_own_scope_does_not() {
+fn others_pass_deferred_bulk_and_its_own_scope_does_not() {
     let mut queue = queue();
     queue.push(tenant(1), 10, 'a');
-    queue.push_with_attachment(tenant(1), 10, 100_000, 'B');
+    queue.push(tenant(1), 100_000, 'B');
     queue.push(tenant(1), 10, 'c');
     queue.push(tenant(2), 10, 'x');
-    let mut take = |attachments_max| {
-        let batch = queue.take_batch_with_attachments(usize::MAX, 9, attachments_max);
+    let mut take = |bulk_max| {
+        let batch = queue.take_batch_with_bulk(usize::MAX, 9, bulk_max);
         let items = String::from_iter(batch.into_iter().map(|(_, item)| item));
-        (items, queue.has_next_without_attachment(), queue.is_empty())
+        (items, queue.has_next_without_bulk(), queue.is_empty())
     };
     assert_eq!(take(0), ("ax".into(), false, false));
     assert_eq!(take(0), (String::new(), false, false));
@@ -62,7 +62,7 @@ fn scopes_take_turns_with_one_attachment_in_each_batch() {
     for scope in [1, 1, 1, 2, 2, 2] {
         queue.push_with_attachment(tenant(scope), 10, 100_000, scope);
     }
-    let batches = [(); 6].map(|()| queue.take_batch_with_attachments(usize::MAX, 9, 1));
+    let batches = [(); 6].map(|()| queue.take_batch_with_bulk(usize::MAX, 9, 1));
     let mut scopes = batches.map(|batch| Vec::from_iter(batch.into_iter().map(|(_, scope)| scope)));
     scopes.chunks_mut(2).for_each(<[_]>::sort);
     assert_eq!(scopes, [[1], [2], [1], [2], [1], [2]]);

@@ -5,12 +5,18 @@ use crate::disk::Storage;
 use crate::disk::writeback::Writeback;
 use crate::runtime::workers::Workers;
 
-const POLICY: CheckpointPolicy = CheckpointPolicy {
-    interval: Duration::from_hours(1),
-    bytes: 64 * 1024,
-};
+const BYTES: usize = 64 * 1024;
 
 fn open(folder: &Path) -> StateFile {
+    open_on_node(folder, Arc::default())
+}
+
+fn open_on_node(folder: &Path, node_log_bytes: Arc<AtomicU64>) -> StateFile {
+    let policy = CheckpointPolicy {
+        interval: Duration::from_hours(1),
+        bytes: BYTES,
+        node_log_bytes,
+    };
     let path = folder.join("state");
     let pauses = PauseBudget::default();
     let database = SharedDatabase::open(
@@ -25,7 +31,7 @@ fn open(folder: &Path) -> StateFile {
     StateFile::new(
         database,
         pauses,
-        POLICY,
+        policy,
         Fence::new(),
         writer,
         Arc::default(),
@@ -46,7 +52,7 @@ fn has(file: &StateFile, key: &[u8]) -> bool {
 fn a_checkpoint_has_the_changes_from_before_it_began_and_readers_have_all() {
     let temp = tempfile::tempdir().unwrap();
     let file = open(temp.path());
-    put(&file, b"before", &vec![0; POLICY.bytes]);
+    put(&file, b"before", &vec![0; BYTES]);
     assert!(file.try_lock().is_none(), "too much is unsaved");
     file.advance_checkpoint().unwrap();
     assert!(file.try_lock().is_some(), "the checkpoint has begun");
@@ -93,12 +99,33 @@ fn a_checkpoint_frees_the_pages_that_it_replaces() {
 async fn a_checkpoint_may_pause_only_after_an_idle_time_and_while_the_next_one_is_far() {
     let temp = tempfile::tempdir().unwrap();
     let file = open(temp.path());
-    for (idle_ms, next_bytes, pauses_ms) in [(800, 1, 400), (0, 1, 0), (800, POLICY.bytes / 2, 0)] {
+    for (idle_ms, next_bytes, pauses_ms) in [(800, 1, 400), (0, 1, 0), (800, BYTES / 2, 0)] {
         tokio::time::advance(Duration::from_millis(idle_ms)).await;
-        put(&file, b"key", &vec![0; POLICY.bytes]);
+        put(&file, b"key", &vec![0; BYTES]);
         file.make_room().unwrap();
         put(&file, b"next", &vec![0; next_bytes]);
         assert_eq!(file.pauses.take(Duration::MAX).as_millis(), pauses_ms);
         file.advance_checkpoint().unwrap();
+    }
+}
+
+#[test]
+fn many_busy_files_make_their_checkpoints_before_the_journal_is_full() {
+    const ENTRY_BYTES: usize = BYTES / 16;
+    for (busy_files, entries_of_each) in [(1, 16), (2, 16), (4, 8), (8, 4)] {
+        let (temp, node_log_bytes) = (tempfile::tempdir().unwrap(), Arc::<AtomicU64>::default());
+        let file = open_on_node(temp.path(), Arc::clone(&node_log_bytes));
+        let is_due_after_entry = |_: &u32| {
+            let apply =
+                |tables: &mut Tables| Ok(std::mem::replace(&mut tables.log_bytes, ENTRY_BYTES));
+            file.lock().change("a test", apply).unwrap();
+            node_log_bytes.fetch_add((busy_files - 1) * ENTRY_BYTES as u64, Ordering::Relaxed);
+            file.checkpoint_at().unwrap() <= Instant::now()
+        };
+        let entries = (1..100).find(is_due_after_entry).unwrap();
+        assert!(
+            entries.abs_diff(entries_of_each) <= 1,
+            "{busy_files} files: {entries}"
+        );
     }
 }

@@ -51,6 +51,7 @@ fn open(folder: &Path) -> Stripe {
     let policy = CheckpointPolicy {
         interval: Duration::from_secs(3_600),
         bytes: 1 << 20,
+        node_log_bytes: Arc::default(),
     };
     let (storage, path) = (Storage::files(), folder.join("state"));
     let (workers, fence) = (Workers::Threads, Fence::new());

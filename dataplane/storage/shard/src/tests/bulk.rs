@@ -1,4 +1,4 @@
-//! The parts of a large payload beside the commands of another tenant. The time is simulated.
+//! Big commands, and the parts of a large payload, beside the commands of another tenant. The time is simulated.
 
 use std::pin::pin;
 use std::sync::Arc;
@@ -15,6 +15,7 @@ use super::kit::{FILL, tenant};
 use crate::Submission;
 
 const PARTS: u32 = 20;
+const PART_BYTES: usize = 255 * 1024;
 /// How long each request to another node takes.
 const DELAY: Duration = Duration::from_millis(2);
 
@@ -26,7 +27,7 @@ fn parts_leave_pauses_in_which_another_tenant_does_not_wait_on_any_node() {
         cluster.begin(&[1, 2, 3], 1).await;
         cluster.leader(1, 7).await;
         let part = Submission {
-            attachment: Bytes::from(vec![0; 100_000]),
+            attachment: Bytes::from(vec![0; PART_BYTES]),
             ..Bytes::from([FILL, b"the part"].concat()).into()
         };
         for node in 1..=3 {
@@ -48,7 +49,7 @@ fn parts_leave_pauses_in_which_another_tenant_does_not_wait_on_any_node() {
                 }
             };
             stored.unwrap();
-            // Each commit needs at least one request, and its pause is twice as long.
+            // Each commit needs at least one request, and a pause follows it.
             let per_part = began.elapsed() / (PARTS - 1);
             assert!(
                 (3 * DELAY..=6 * alone).contains(&per_part),
@@ -59,6 +60,32 @@ fn parts_leave_pauses_in_which_another_tenant_does_not_wait_on_any_node() {
             try_join_all((0..PARTS).map(submit)).await.unwrap();
             assert!(began.elapsed() <= 4 * alone * PARTS, "node {node}");
         }
+        cluster.end().await;
+    });
+}
+
+#[test]
+fn big_commands_of_all_tenants_and_ranges_share_the_pauses_of_their_node() {
+    simulate(async {
+        let mut cluster = Cluster::simulated(75);
+        cluster.delay = Some(Arc::new(|_, _, _| DELAY));
+        cluster.begin(&[1, 2, 3], 4).await;
+        let tenants = [10, 70, 140, 200];
+        for number in tenants {
+            cluster.add(1, number, b"ready").await;
+        }
+        let command = Bytes::from([FILL, b"firmware", &vec![0; PART_BYTES]].concat());
+        let store = &cluster.nodes[&1].store;
+        let store_all = async |tenants: &[u8]| {
+            let (began, each) = (Instant::now(), tenants.iter().cycle());
+            let submit = |number: &u8| store.submit(tenant(*number), Vec::new(), command.clone());
+            let submitted = Vec::from_iter(each.take(2 * PARTS as usize).map(submit));
+            try_join_all(submitted).await.unwrap();
+            began.elapsed()
+        };
+        let (in_one, in_four) = (store_all(&tenants[..1]).await, store_all(&tenants).await);
+        assert!(in_one >= 2 * PARTS * 3 * DELAY, "{in_one:?}");
+        assert!(in_four >= in_one * 3 / 4, "{in_four:?}, {in_one:?}");
         cluster.end().await;
     });
 }
