@@ -63,7 +63,9 @@ impl Serving {
                 Box::pin(self.exchange_in_turns()).await?;
                 continue;
             }
-            if self.session.shared_memberships.must_store() {
+            // Not while the client's next connection waits: that would end this one before it has handled what has arrived.
+            if self.session.shared_memberships.must_store() && !self.session.outbox.has_successor()
+            {
                 // Messages may wait in the inbox already.
                 Box::pin(self.store_shared_subscriptions()).await?;
                 continue;

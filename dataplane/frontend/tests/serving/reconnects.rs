@@ -35,6 +35,31 @@ async fn the_last_packets_of_a_connection_come_before_its_takeover() {
 }
 
 #[tokio::test(start_paused = true)]
+async fn a_member_that_is_asked_to_store_its_shared_subscription_delays_no_takeover() {
+    // At one of these moments, the former connection is asked while the next one waits for it.
+    for turns_ahead in 0..6 {
+        let (harness, hello) = (Harness::start().await, Hello::new(ACME, "worker"));
+        let mut former = harness.connected(&hello).await;
+        let mut stored = harness.connected(&Hello::persistent(ACME, "stored")).await;
+        for member in [&mut former, &mut stored] {
+            member.subscribe("$share/g/jobs", Qos::AtLeastOnce).await;
+        }
+        let (mut publisher, began) = (harness.watcher().await, Instant::now());
+        let publishing = async {
+            for _ in 0..turns_ahead {
+                tokio::task::yield_now().await;
+            }
+            publisher.publish("jobs", "", Qos::AtMostOnce, 0).await;
+        };
+        let _next = tokio::join!(harness.connected(&hello), publishing);
+        assert!(
+            began.elapsed() < Duration::from_millis(500),
+            "{turns_ahead}"
+        );
+    }
+}
+
+#[tokio::test(start_paused = true)]
 async fn a_silent_connection_delays_no_takeover_even_within_a_packet() {
     let harness = Harness::start().await;
     let hello = Hello::new(ACME, "sensor");

@@ -140,6 +140,10 @@ impl Subscriber<'_> {
     async fn ensure_queue(&mut self) -> Result<(), SessionError> {
         let inbox = &mut self.session.inbox;
         let had_queue = inbox.has_queue();
+        if !had_queue && self.session.outbox.has_successor() {
+            // The client's next connection has the lock that this needs, so it would wait in vain.
+            self.session.outbox.note_arrived_handled();
+        }
         inbox.ensure_queue(&self.state.inbox).await?;
         self.tenant.stored_online.add(i64::from(!had_queue));
         Ok(())

@@ -128,7 +128,11 @@ impl Proposer {
             (queue.redirect.take(), queue.new_leader.take())
         };
         let target = match redirect {
-            Some(Redirect(leader)) => context.target(leader, target),
+            // This node may have led the range when it last sent a batch, and have no replica any more.
+            Some(Redirect(leader)) => {
+                let known = || self.destination.leader().map(|node| node.0);
+                context.target(leader.or_else(known), target)
+            }
             None => target,
         };
         let target = match target {

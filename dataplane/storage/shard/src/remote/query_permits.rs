@@ -17,11 +17,14 @@ const ANSWER_BYTES_MIN: usize = 8 * 1024;
 /// Each smaller answer takes one part in this many off what is expected of the next one.
 const FORGET_ONE_IN: usize = 8;
 
+/// Values that end with their last user.
+type InUse<K, V> = Mutex<BTreeMap<K, Weak<V>>>;
+
 /// The permits of the tenants and payers that have open queries.
 #[derive(Debug, Default)]
 pub(super) struct QueryPermits {
-    tenants: Mutex<BTreeMap<TenantId, Weak<Semaphore>>>,
-    answers: Mutex<BTreeMap<(Payer, Option<NodeId>), Weak<AwaitedAnswers>>>,
+    tenants: InUse<TenantId, Semaphore>,
+    answers: InUse<(Payer, Option<NodeId>), AwaitedAnswers>,
 }
 
 /// The answers that one payer awaits from one node. Their size is not known before, so the last ones stand in for it.
@@ -66,7 +69,7 @@ impl AwaitedAnswers {
 }
 
 /// The value that others have for this key, or a new one.
-fn shared<K: Ord, V>(all: &Mutex<BTreeMap<K, Weak<V>>>, key: K, new: impl FnOnce() -> V) -> Arc<V> {
+fn shared<K: Ord, V>(all: &InUse<K, V>, key: K, new: impl FnOnce() -> V) -> Arc<V> {
     let mut all = all.lock();
     if let Some(value) = all.get(&key).and_then(Weak::upgrade) {
         return value;

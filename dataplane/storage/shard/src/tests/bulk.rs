@@ -74,7 +74,9 @@ fn big_commands_of_all_tenants_and_ranges_share_the_pauses_of_their_node() {
         for number in tenants {
             cluster.add(1, number, b"ready").await;
         }
-        let command = Bytes::from([FILL, b"firmware", &vec![0; PART_BYTES]].concat());
+        let command = Submission::from(Bytes::from(
+            [FILL, b"firmware", &vec![0; PART_BYTES]].concat(),
+        ));
         let store = &cluster.nodes[&1].store;
         let store_all = async |tenants: &[u8]| {
             let (began, each) = (Instant::now(), tenants.iter().cycle());

@@ -5,6 +5,7 @@ use std::ops::{Deref, DerefMut};
 use std::sync::Arc;
 use std::time::Duration;
 
+use bytes::Bytes;
 use futures_util::FutureExt as _;
 use tessera_tenancy::NodeId;
 use tokio::sync::watch;
@@ -12,7 +13,7 @@ use tokio::time::Instant;
 
 use super::cluster::{Cluster, until};
 use super::determinism::simulate;
-use super::kit::open_store;
+use super::kit::{open_store, tenant};
 use crate::wire::{Envelope, Request};
 use crate::{
     Engine, EngineOptions, Faults, Layout, Members, NodePlacement, PlacementState, Role,
@@ -182,6 +183,26 @@ fn a_node_that_leaves_gives_everything_away_also_if_it_voted_alone() {
         until(|| (left.shards().count() == 0).then_some(())).await;
         cluster.stop(1).await;
         cluster.assert_served(1).await;
+        cluster.cluster.end().await;
+    });
+}
+
+#[test]
+fn a_node_that_has_led_a_range_and_lost_its_replica_finds_the_leader_without_a_pause() {
+    simulate(async {
+        let mut cluster = PlacedCluster::begin(63).await;
+        cluster.join(2).await;
+        cluster.until_members(&[1], &[2]).await;
+        let store = cluster.nodes[&1].store.clone();
+        let propose = || store.propose(tenant(TENANTS[0]), &[], Bytes::from_static(b"a"));
+        propose().await.unwrap();
+        cluster.set(1, PlacementState::Leaving);
+        until(|| (store.shards().count() == 0).then_some(())).await;
+        let began = Instant::now();
+        propose().await.unwrap();
+        let pause = cluster.options(1).timing.heartbeat / 2;
+        assert!(began.elapsed() < pause, "{:?}", began.elapsed());
+        drop(store);
         cluster.cluster.end().await;
     });
 }
