@@ -176,15 +176,20 @@ class Method:
     def arguments(self) -> list[str]:
         parameters = self.operation.parameters
         positional = [argument(parameter) for parameter in parameters if parameter.place == "path"]
+        positional += [f"body: models.{self.operation.body_schema_name}"] if self.has_free_body() else []
         keywords = [argument(parameter) for parameter in parameters if parameter.place != "path"]
         keywords += ["last_event_id: str | None = None"] if self.operation.is_resumable else []
         return ["self", *positional, *(["/"] if positional else []), *(["*"] if keywords else []), *keywords, *self.body()]
 
+    def has_free_body(self) -> bool:
+        """Whether the caller names the members of the body. As keywords, they could be taken for parameters."""
+        name = self.operation.body_schema_name
+        return name is not None and not isinstance(self.models[name], Record)
+
     def body(self) -> list[str]:
-        if not (name := self.operation.body_schema_name):
+        name = self.operation.body_schema_name
+        if not name or not isinstance(record := self.models[name], Record):
             return []
-        if not isinstance(record := self.models[name], Record):
-            raise Unsupported(f"{self.operation.name}: its body is no object with members")
         keywords = {snake(parameter.name) for parameter in self.operation.parameters if parameter.place != "path"}
         if both := keywords & {member.name for member in record.members}:
             raise Unsupported(f"{self.operation.name}: {', '.join(sorted(both))} is a parameter and a member of the body")
@@ -194,7 +199,8 @@ class Method:
         operation = self.operation
         explained = [(snake(parameter.name), explanation(parameter)) for parameter in operation.parameters]
         explained += [("last_event_id", "The stream begins after this position.")] if operation.is_resumable else []
-        explained += [("**body", f"The members of `{operation.body_schema_name}`.")] if operation.body_schema_name else []
+        body = "body" if self.has_free_body() else "**body"
+        explained += [(body, f"The members of `{operation.body_schema_name}`.")] if operation.body_schema_name else []
         lines = ["", "Args:"] if explained else []
         for name, text in explained:
             lines += textwrap.wrap(f"{name}: {text}", WIDTH - 8, initial_indent=INDENT, subsequent_indent=INDENT * 2)

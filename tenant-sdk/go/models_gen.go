@@ -3311,6 +3311,7 @@ type SpendLimitPut struct {
 
 // StoredMessage is a stored message with a part of its payload.
 type StoredMessage struct {
+	Versioned
 	// The Content Type of MQTT 5.
 	ContentType string `json:"content_type,omitzero"`
 	// The Correlation Data of MQTT 5, if it is text.
@@ -3341,7 +3342,8 @@ type StoredMessage struct {
 	Topic string `json:"topic"`
 	// The User Properties of MQTT 5, in their order.
 	UserProperties []UserProperty `json:"user_properties,omitzero"`
-	// An opaque text. If it differs between two parts of a payload, the message was replaced meanwhile.
+	// An opaque text. If it differs between two parts of a payload, the message was replaced meanwhile. The `ETag` of a
+	// retained message is `"r<version>"`.
 	Version string `json:"version"`
 }
 

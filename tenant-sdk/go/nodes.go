@@ -122,3 +122,15 @@ func (c *NodeClient) Request(ctx context.Context, message NewRequest, opts ...Op
 		serverWait: responseWaitMax,
 	}, opts)
 }
+
+// MergeRetained merges a JSON object into the retained message of a topic. Writers of different members lose no update.
+func (c *NodeClient) MergeRetained(ctx context.Context, topic string, patch map[string]any, opts ...Option) (*PublishResult, error) {
+	return call[PublishResult](ctx, c.transport, request{
+		operation: "MergeRetained",
+		method:    http.MethodPatch,
+		path:      []string{"v1", "retained"},
+		query:     url.Values{"topic": {topic}},
+		body:      patch,
+		traits:    repeatable,
+	}, opts)
+}

@@ -4367,7 +4367,7 @@ func (c *Client) PutQuotas(ctx context.Context, tenant string, ifMatch string, b
 //
 // An empty message is published with RETAIN, so subscribers learn of it. 404 if the topic has no retained message.
 //
-// It calls DELETE /v1/tenants/{tenant}/retained/message.
+// It calls DELETE /v1/tenants/{tenant}/retained/message. Options: [IfMatch].
 //
 //   - tenant: Its id or slug.
 //   - topic: The topic name, without wildcards.
@@ -4377,6 +4377,7 @@ func (c *Client) DeleteRetainedMessage(ctx context.Context, tenant string, topic
 		method:    http.MethodDelete,
 		path:      []string{"v1", "tenants", tenant, "retained", "message"},
 		query:     url.Values{"topic": {queryText(topic)}},
+		traits:    takesIfMatch,
 	}, opts)
 }
 
@@ -4477,6 +4478,27 @@ func (p ListRetainedMessagesParams) apply(r *request) error {
 	return r.requireOperation("ListRetainedMessages")
 }
 
+// MergeRetainedMessage merges a JSON object into the retained message of a topic.
+//
+// Writers of different members lose no update. The result is published with RETAIN and QoS 1, and may have 256 KiB. It
+// keeps the properties of the former message, and its expiry begins anew. A topic without a message gets one. 422 if
+// its message is no JSON object.
+//
+// It calls PATCH /v1/tenants/{tenant}/retained/message. Options: [IfMatch], [IfNoneMatch].
+//
+//   - tenant: Its id or slug.
+//   - topic: The topic name, without wildcards.
+func (c *Client) MergeRetainedMessage(ctx context.Context, tenant string, topic string, body map[string]any, opts ...Option) error {
+	return callForNothing(ctx, c.transport, request{
+		operation: "MergeRetainedMessage",
+		method:    http.MethodPatch,
+		path:      []string{"v1", "tenants", tenant, "retained", "message"},
+		query:     url.Values{"topic": {queryText(topic)}},
+		body:      body,
+		traits:    repeatable | takesIfMatch | takesIfNoneMatch,
+	}, opts)
+}
+
 // PurgeRetainedMessages removes up to 1,000 retained messages that a filter matches, and tells no subscriber.
 //
 // While `more` is true, call again with `next_cursor`. A call may remove fewer, or none, and yet have `more`.
@@ -4497,9 +4519,9 @@ func (c *Client) PurgeRetainedMessages(ctx context.Context, tenant string, body 
 // PutRetainedMessage sets the retained message of a topic.
 //
 // The message is published with RETAIN, so subscribers get it, and the tenant's limits apply. The body may have 256
-// KiB.
+// KiB. A write that its condition refuses reaches no subscriber.
 //
-// It calls PUT /v1/tenants/{tenant}/retained/message.
+// It calls PUT /v1/tenants/{tenant}/retained/message. Options: [IfMatch], [IfNoneMatch].
 //
 //   - tenant: Its id or slug.
 //   - topic: The topic name, without wildcards.
@@ -4510,7 +4532,7 @@ func (c *Client) PutRetainedMessage(ctx context.Context, tenant string, topic st
 		path:      []string{"v1", "tenants", tenant, "retained", "message"},
 		query:     url.Values{"topic": {queryText(topic)}},
 		body:      body,
-		traits:    repeatable,
+		traits:    repeatable | takesIfMatch | takesIfNoneMatch,
 	}, opts)
 }
 

@@ -26,6 +26,7 @@ type scenario struct {
 	Call      string
 	ReportURL string `json:"report_url"`
 	Arguments struct {
+		Topic                    string `json:"topic"`
 		Tenant, Credential, Wait string
 		ClientID                 string `json:"client_id"`
 		IfMatch                  string `json:"if_match"`
@@ -109,6 +110,8 @@ func (s scenario) run(t *testing.T) (outcome, error) {
 		return value(nodes.Publish(ctx, bodyOf[tessera.NewMessage](s), opts...))
 	case "publish_batch":
 		return value(nodes.PublishBatch(ctx, bodyOf[tessera.MessageBatch](s).Messages, opts...))
+	case "merge_retained":
+		return value(nodes.MergeRetained(ctx, args.Topic, bodyOf[map[string]any](s)))
 	case "request":
 		return value(nodes.Request(ctx, bodyOf[tessera.NewRequest](s)))
 	}

@@ -49,6 +49,7 @@ mod presence;
 mod provided_limits;
 mod refusals;
 mod released;
+mod shared_state;
 mod sign_in;
 mod single_node;
 mod standalone;

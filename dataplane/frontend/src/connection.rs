@@ -113,6 +113,8 @@ enum Step {
     WaitForRoom(ReceivedPublish),
     /// A QoS 2 publish of a persistent session: it gets a stored number before it goes to its receivers.
     PublishQos2(ReceivedPublish),
+    /// A retained message goes to its receivers only if the store has taken it in place of this version.
+    PublishIf(ReceivedPublish, tessera_retain::Version),
     /// The publish has too many receivers to hand it to all of them at once, or it is blocked.
     FanOut(Box<LargeFanOut>),
     Subscribe(SubscribeRequest),

@@ -91,7 +91,7 @@ pub use metrics::{
     ConnectCounts, Counter, DropReason, Drops, Gauge, LimitCounts, Metrics, ReasonCounts,
 };
 pub use stream::DeviceStream;
-pub use stream::http_login::HttpLogin;
+pub use stream::http_login::{CurrentRetained, HttpLogin, IF_VERSION_PROPERTY, RetainedUnreadable};
 pub use tenant::response_locks::RESPONSE_LOCK_PREFIX;
 pub use tessera_events::{Events, LogEvent, LogReaders};
 pub use tessera_login::{HttpCaller, LoginOptions, Peer, PeerDetails, TenantCopier};

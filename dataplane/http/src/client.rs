@@ -224,7 +224,7 @@ impl Accepted {
 
     /// Refuses what would end the connection for all its requests. It also refuses what the front end would drop in
     /// silence because it has QoS 0.
-    fn check(&self, client: &ClientId, message: &Message) -> Result<(), MessageError> {
+    pub(crate) fn check(&self, client: &ClientId, message: &Message) -> Result<(), MessageError> {
         let qos_max = self.connack.maximum_qos;
         if message.qos > qos_max {
             let detail = format!("the tenant's setting maximum_qos is {}", qos_max.as_u8());
@@ -254,7 +254,18 @@ impl Accepted {
             return Err(of_limit(LimitCode::PacketBytesMax.name(), error));
         }
         self.check_topic(message)?;
-        if message.qos == Qos::AtMostOnce && !self.login.may_publish(client, message) {
+        match message.qos {
+            Qos::AtMostOnce => self.check_policy(client, message),
+            Qos::AtLeastOnce | Qos::ExactlyOnce => Ok(()),
+        }
+    }
+
+    pub(crate) fn check_policy(
+        &self,
+        client: &ClientId,
+        message: &Message,
+    ) -> Result<(), MessageError> {
+        if !self.login.may_publish(client, message) {
             let detail = "the credential's policy does not allow publishing to this topic";
             return Err(MessageError::new(MessageErrorCode::Forbidden, detail));
         }

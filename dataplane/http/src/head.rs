@@ -6,7 +6,9 @@ use std::str::FromStr;
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
 use hyper::HeaderMap;
-use hyper::header::{AUTHORIZATION, CONTENT_ENCODING, CONTENT_TYPE, HOST, HeaderName};
+use hyper::header::{
+    AUTHORIZATION, CONTENT_ENCODING, CONTENT_TYPE, HOST, HeaderName, IF_MATCH, IF_NONE_MATCH,
+};
 use percent_encoding::percent_decode_str;
 use sha2::{Digest as _, Sha256};
 use tessera_frontend::HttpCaller;
@@ -20,6 +22,8 @@ use crate::refusal::unauthenticated;
 
 /// Bytes of an `Idempotency-Key`.
 pub(crate) const IDEMPOTENCY_KEY_LEN_MAX: usize = 255;
+const JSON_TYPES: [&[u8]; 2] = [b"application/json", b"application/merge-patch+json"];
+
 static IDEMPOTENCY_KEY: HeaderName = HeaderName::from_static("idempotency-key");
 
 /// The other end of an HTTP connection.
@@ -155,9 +159,9 @@ pub(crate) fn check_media_type(headers: &HeaderMap, is_json: bool) -> Result<(),
     {
         "the body may not be compressed"
     } else if is_json
-        && !media_type
-            .trim_ascii()
-            .eq_ignore_ascii_case(b"application/json")
+        && !JSON_TYPES
+            .iter()
+            .any(|json| media_type.trim_ascii().eq_ignore_ascii_case(json))
     {
         "send `Content-Type: application/json`, or use `/v1/messages?topic=` if the body is the payload"
     } else {
@@ -167,6 +171,30 @@ pub(crate) fn check_media_type(headers: &HeaderMap, is_json: bool) -> Result<(),
         MessageErrorCode::UnsupportedMediaType,
         detail,
     ))
+}
+
+/// Nothing on this port has an `ETag`. A write that ignored its condition would replace what the caller wants to keep.
+pub(crate) fn refuse_conditions(headers: &HeaderMap) -> Result<(), MessageError> {
+    match [IF_MATCH, IF_NONE_MATCH]
+        .iter()
+        .find(|name| headers.contains_key(*name))
+    {
+        Some(name) => Err(malformed(format!(
+            "this port does not support the header `{name}`: the REST API has conditional writes of retained messages"
+        ))),
+        None => Ok(()),
+    }
+}
+
+/// The same as [`message_in_query`], where only the topic may be given.
+pub(crate) fn topic_in_query(query: &str) -> Result<NewMessage, MessageError> {
+    let mut pairs = query.split('&').filter(|pair| !pair.is_empty());
+    match pairs.all(|pair| pair.starts_with("topic=")) {
+        true => message_in_query(query),
+        false => Err(invalid_parameter(
+            "this path has only the parameter `topic`".to_owned(),
+        )),
+    }
 }
 
 /// The message that a query describes, without its payload.

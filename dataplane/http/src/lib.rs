@@ -12,7 +12,8 @@
 //! - `routes`: what each request does. `head`, `body` and `json` read it, and `response` writes the answer.
 //! - `message`: checks what a customer has written, and makes MQTT messages of it.
 //! - [`Publisher`]: what all ports of a node share. `exactly_once` publishes with an idempotency key, and `request` waits
-//!   for the response of a device. `subscribed` keeps its subscription, and `response_lock` makes requests with `match: any` take turns.
+//!   for the response of a device. `subscribed` keeps its subscription.
+//! - `retained`: writes that depend on the former retained message, such as a `merge`. `topic_lock` makes requests take turns.
 //! - `pool`: the inner connections that requests with the same login share.
 //! - `client`: one inner connection. `protocol` is its MQTT without I/O, and `subscriptions` its response topics.
 //! - `refusal`: turns reason codes into errors.
@@ -36,6 +37,7 @@ mod client;
 mod exactly_once;
 mod head;
 mod json;
+mod merge;
 mod message;
 mod pool;
 mod port;
@@ -44,12 +46,13 @@ mod publisher;
 mod refusal;
 mod request;
 mod response;
-mod response_lock;
+mod retained;
 mod routes;
 mod subscribed;
 mod subscriptions;
 #[cfg(test)]
 mod tests;
+mod topic_lock;
 
 pub use port::HttpPort;
 pub use publisher::Publisher;

@@ -3,6 +3,7 @@
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
 use bytes::Bytes;
+use tessera_frontend::IF_VERSION_PROPERTY;
 use tessera_mqtt::{
     DecodeLimits, ForwardedProperties, ForwardedProperty, Message, PayloadFormat, Qos, TopicName,
 };
@@ -149,6 +150,10 @@ fn properties_of(new: NewMessage) -> Result<ForwardedProperties, MessageError> {
                 MessageError::invalid(format!("/user_properties/{index}/{member}"), error.detail)
             })?;
         }
+        if pair.name == IF_VERSION_PROPERTY {
+            let pointer = format!("/user_properties/{index}/name");
+            return Err(MessageError::invalid(pointer, "is reserved for the server"));
+        }
         properties.push(ForwardedProperty::User(&pair.name, &pair.value));
     }
     if properties.is_empty() {
@@ -156,6 +161,15 @@ fn properties_of(new: NewMessage) -> Result<ForwardedProperties, MessageError> {
     }
     ForwardedProperties::from_properties(properties)
         .map_err(|error| MessageError::invalid("", error.to_string()))
+}
+
+/// A device may have given its message the property that only a node may give those of an inner connection.
+pub(crate) fn without_reserved(properties: &ForwardedProperties) -> ForwardedProperties {
+    let is_reserved = |one: &ForwardedProperty<'_>| {
+        matches!(one, ForwardedProperty::User(IF_VERSION_PROPERTY, _))
+    };
+    let others = properties.iter().filter(|one| !is_reserved(one));
+    ForwardedProperties::from_properties(others).unwrap_or_default()
 }
 
 /// Refuses what MQTT 5, 1.5.4, does not allow in a text.

@@ -9,13 +9,14 @@ use parking_lot::Mutex;
 use tessera_frontend::{Frontend, HttpCaller, Peer};
 use tessera_mqtt::{Message, Qos};
 use tessera_store_base::MemoryBudgets;
+use tessera_tenancy::message::RetainedWrite;
 use tessera_tenancy::{MessageError, MessageErrorCode, PublishRequest, PublishResult, TenantId};
 use tokio::sync::Semaphore;
 use tokio::time::Instant;
 
 use crate::client::{Client, Login};
 use crate::pool::Pool;
-use crate::response_lock::ResponseQueues;
+use crate::topic_lock::TopicQueues;
 use crate::{exactly_once, message, refusal};
 
 /// Requests to `/v1/requests` that one tenant may have on a node at once.
@@ -36,7 +37,7 @@ const API_WAIT_MAX: Duration = Duration::from_secs(8);
 pub struct Publisher {
     pub(crate) pool: Arc<Pool>,
     pub(crate) memory: MemoryBudgets,
-    pub(crate) response_queues: ResponseQueues,
+    pub(crate) topic_queues: TopicQueues,
     in_progress: InProgress,
     large_work: Arc<Semaphore>,
 }
@@ -64,7 +65,7 @@ impl Publisher {
         Self {
             pool: Arc::new(Pool::new(frontend)),
             memory: MemoryBudgets::new(MEMORY_BYTES_MAX),
-            response_queues: ResponseQueues::default(),
+            topic_queues: TopicQueues::default(),
             in_progress: Arc::default(),
             large_work: Arc::new(Semaphore::new(LARGE_WORK_MAX)),
         }
@@ -81,6 +82,27 @@ impl Publisher {
             request.idempotency_key.as_deref(),
         );
         let messages = message::check_batch(request.messages, key.is_some())?;
+        let client = self.api_client(tenant, deadline).await?;
+        self.publish((tenant.as_bytes(), client), messages, key, deadline)
+            .await
+    }
+
+    /// The same for a retained message that depends on the former one.
+    pub async fn write_retained_for_api(
+        &self,
+        tenant: TenantId,
+        write: RetainedWrite,
+    ) -> PublishResult {
+        let deadline = Instant::now() + API_WAIT_MAX;
+        let client = self.api_client(tenant, deadline).await?;
+        Box::pin(self.write_retained(&client, write, deadline)).await
+    }
+
+    pub(crate) async fn api_client(
+        &self,
+        tenant: TenantId,
+        deadline: Instant,
+    ) -> Result<Arc<Client>, MessageError> {
         let login = || {
             let mut peer = Peer::from(SocketAddr::from((Ipv4Addr::UNSPECIFIED, 0)));
             peer.details.get_or_insert_default().http = Some(HttpCaller::Api(tenant));
@@ -91,19 +113,13 @@ impl Publisher {
             })
         };
         // The keys of other logins are longer.
-        let pool_key = tenant.as_bytes();
-        let client =
-            self.pool
-                .client(pool_key, login, deadline)
-                .await
-                .map_err(
-                    |error| match error.code == MessageErrorCode::Unauthenticated {
-                        true => refusal::not_sent("the node does not know the tenant yet"),
-                        false => error,
-                    },
-                )?;
-        self.publish((pool_key, client), messages, key, deadline)
-            .await
+        let client = self.pool.client(tenant.as_bytes(), login, deadline).await;
+        client.map_err(
+            |error| match error.code == MessageErrorCode::Unauthenticated {
+                true => refusal::not_sent("the node does not know the tenant yet"),
+                false => error,
+            },
+        )
     }
 
     /// Publishes checked messages for the login of a shared connection.

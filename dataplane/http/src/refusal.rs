@@ -1,5 +1,6 @@
 //! Turns the reason codes of MQTT into errors for HTTP.
 
+use tessera_frontend::IF_VERSION_PROPERTY;
 use tessera_login::DisclosedCause;
 use tessera_mqtt::{ConnAck, MqttString, ReasonCode, UserProperties};
 use tessera_tenancy::{MessageError, MessageErrorCode as Code};
@@ -72,6 +73,8 @@ pub(crate) fn of_reason(
         TopicNameInvalid | TopicFilterInvalid | PayloadFormatInvalid
     ) {
         Code::ValidationFailed
+    } else if properties.get(IF_VERSION_PROPERTY).is_some() {
+        Code::StaleRevision
     } else if retry_after_seconds.is_some() || reason == ConnectionRateExceeded {
         Code::RateLimited
     } else if limit.is_some() || reason == QuotaExceeded {

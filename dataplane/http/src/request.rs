@@ -14,9 +14,9 @@ use tokio::time::{Instant, sleep_until, timeout_at};
 
 use crate::client::{Client, random};
 use crate::publisher::RequestPermit;
-use crate::response_lock::{ResponseLock, ResponseQueues};
 use crate::subscribed::Subscribed;
 use crate::subscriptions::{Correlation, Matching};
+use crate::topic_lock::{Purpose, TopicLock, TopicQueues};
 use crate::{message, refusal};
 
 /// The longest wait for a response.
@@ -56,7 +56,7 @@ pub(crate) struct Request {
 struct Waiting {
     response: oneshot::Receiver<Result<Message, MessageError>>,
     _subscribed: Subscribed,
-    lock: Option<ResponseLock>,
+    lock: Option<TopicLock>,
     _permit: RequestPermit,
 }
 
@@ -121,7 +121,7 @@ impl Request {
     /// Returns the response. `memory` is the permit for the message, which is not kept during the wait.
     pub(crate) async fn send(
         mut self,
-        (client, queues): (Arc<Client>, &ResponseQueues),
+        (client, queues): (Arc<Client>, &TopicQueues),
         permit: RequestPermit,
         memory: Option<MemoryPermit>,
     ) -> Result<Message, MessageError> {
@@ -129,7 +129,11 @@ impl Request {
         let deadline = began + Duration::from_secs(self.timeout_seconds.into());
         let lock = match self.matching {
             Matching::Correlation => None,
-            Matching::Any => Some(queues.lock(&client, topic, deadline).await?),
+            Matching::Any => Some(
+                queues
+                    .lock(&client, (Purpose::Response, topic), deadline)
+                    .await?,
+            ),
         };
         let subscribed = Subscribed::new(&client, topic, self.correlation, deadline).await?;
         let (waiter, response) = oneshot::channel();

@@ -16,8 +16,6 @@ use crate::json::{code_of, shortened};
 
 pub(crate) type Response = hyper::Response<Full<Bytes>>;
 
-const METHODS: &str = "POST, OPTIONS";
-
 /// What has become of one message.
 #[derive(Debug, Serialize)]
 struct Shown<'a> {
@@ -148,7 +146,6 @@ pub(crate) fn problem(error: &MessageError, path: &str) -> Response {
             header::WWW_AUTHENTICATE,
             r#"Basic realm="tessera", Bearer realm="tessera""#,
         ),
-        405 => set(&mut response, header::ALLOW, METHODS),
         429 | 503 => {
             let seconds = error.retry_after_seconds.unwrap_or(1).max(1);
             response
@@ -161,15 +158,21 @@ pub(crate) fn problem(error: &MessageError, path: &str) -> Response {
 }
 
 /// The answer to a browser that asks whether a page of another origin may send a request.
-pub(crate) fn preflight() -> Response {
+pub(crate) fn preflight(methods: &'static str) -> Response {
     let mut response = new(StatusCode::NO_CONTENT, Bytes::new());
-    set(&mut response, header::ACCESS_CONTROL_ALLOW_METHODS, METHODS);
+    set(&mut response, header::ACCESS_CONTROL_ALLOW_METHODS, methods);
     set(
         &mut response,
         header::ACCESS_CONTROL_ALLOW_HEADERS,
         "Authorization, Content-Type, Idempotency-Key, *",
     );
     set(&mut response, header::ACCESS_CONTROL_MAX_AGE, "7200");
+    response
+}
+
+/// The same response, with the methods that its path takes.
+pub(crate) fn allowing(methods: &'static str, mut response: Response) -> Response {
+    set(&mut response, header::ALLOW, methods);
     response
 }
 

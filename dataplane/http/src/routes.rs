@@ -7,7 +7,9 @@ use bytes::Bytes;
 use hyper::Method;
 use hyper::body::Incoming;
 use hyper::http::request::Parts;
+use serde_json::value::RawValue;
 use tessera_mqtt::Message;
+use tessera_tenancy::message::{ExpectedRetained, RetainedChange, RetainedWrite};
 use tessera_tenancy::{MessageError, MessageErrorCode, NewMessage, TenantId};
 use tokio::time::{Instant, timeout};
 
@@ -37,13 +39,24 @@ pub(crate) enum Route {
     Message,
     Batch,
     Request,
+    Merge,
 }
 
-/// Each path takes POST.
-pub(crate) const ROUTES: [(&str, Route); 3] = [
+impl Route {
+    /// The one method that it takes, and the same with that of browsers' preflight requests.
+    const fn methods(self) -> (Method, &'static str) {
+        match self {
+            Self::Message | Self::Batch | Self::Request => (Method::POST, "POST, OPTIONS"),
+            Self::Merge => (Method::PATCH, "PATCH, OPTIONS"),
+        }
+    }
+}
+
+pub(crate) const ROUTES: [(&str, Route); 4] = [
     ("/v1/messages", Route::Message),
     ("/v1/messages/batch", Route::Batch),
     ("/v1/requests", Route::Request),
+    ("/v1/retained", Route::Merge),
 ];
 
 /// A request whose login is accepted and whose body is read.
@@ -53,7 +66,7 @@ struct Admitted<'a> {
     client: Arc<Client>,
     tenant: TenantId,
     idempotency_key: Option<&'a str>,
-    /// With `?topic=`: the message whose payload is the body.
+    /// With `?topic=`: the message whose payload is the body, or into which it is merged.
     in_query: Option<NewMessage>,
     body: Body,
     permit: RequestPermit,
@@ -67,20 +80,21 @@ pub(crate) async fn respond(
     body: Incoming,
 ) -> Response {
     let path = head.uri.path();
-    let route = ROUTES.iter().find(|(known, _)| *known == path);
-    let admitted = match (route, &head.method) {
-        (None, _) => {
-            let detail = "this port has POST /v1/messages, /v1/messages/batch and /v1/requests";
-            Err(MessageError::new(MessageErrorCode::NotFound, detail))
-        }
-        (Some((_, route)), &Method::POST) => admit(publisher, origin, (*route, head), body).await,
-        (Some(_), &Method::OPTIONS) => return response::last(response::preflight()),
-        (Some(_), _) => Err(MessageError::new(
-            MessageErrorCode::MethodNotAllowed,
-            "this path takes POST",
-        )),
+    let Some(&(_, route)) = ROUTES.iter().find(|(known, _)| *known == path) else {
+        let detail = "this port has POST /v1/messages, /v1/messages/batch and /v1/requests, and PATCH /v1/retained";
+        let error = MessageError::new(MessageErrorCode::NotFound, detail);
+        return response::last(refuse(&error, path).await);
     };
-    match admitted {
+    let (method, allowed) = route.methods();
+    if head.method == Method::OPTIONS {
+        return response::last(response::preflight(allowed));
+    }
+    if head.method != method {
+        let detail = format!("this path takes {method}");
+        let error = MessageError::new(MessageErrorCode::MethodNotAllowed, detail);
+        return response::last(response::allowing(allowed, refuse(&error, path).await));
+    }
+    match admit(publisher, origin, (route, head), body).await {
         Ok(admitted) => match admitted.carry_out(publisher).await {
             Ok(json) => response::ok(json),
             Err(error) => refuse(&error, path).await,
@@ -109,6 +123,7 @@ async fn admit<'a>(
     let accepted = client.accepted(deadline).await?;
     let (tenant, packet_bytes_max) = (accepted.login.tenant(), accepted.packet_bytes_max());
     let in_query = match (route, head.uri.query().unwrap_or_default()) {
+        (Route::Merge, query) => Some(head::topic_in_query(query)?),
         (_, "") => None,
         (Route::Message, query) => Some(head::message_in_query(query)?),
         (Route::Batch | Route::Request, _) => {
@@ -117,11 +132,12 @@ async fn admit<'a>(
             ));
         }
     };
-    head::check_media_type(&head.headers, in_query.is_none())?;
+    head::check_media_type(&head.headers, in_query.is_none() || route == Route::Merge)?;
+    head::refuse_conditions(&head.headers)?;
     let idempotency_key = head::idempotency_key(&head.headers)?;
     let (kind, bound) = match route {
         Route::Message if in_query.is_some() => (Kind::Publish, Bound::Payload(packet_bytes_max)),
-        Route::Message => (Kind::Publish, Bound::Json(packet_bytes_max)),
+        Route::Message | Route::Merge => (Kind::Publish, Bound::Json(packet_bytes_max)),
         Route::Batch => (Kind::Publish, Bound::Batch),
         Route::Request => (Kind::Request, Bound::Json(packet_bytes_max)),
     };
@@ -177,9 +193,20 @@ impl Admitted<'_> {
                     json::read::<NewRequest>(&bytes)?.check(has_key)
                 })
                 .await?;
-            let via = (self.client, &publisher.response_queues);
+            let via = (self.client, &publisher.topic_queues);
             let response = Box::pin(request.send(via, self.permit, memory)).await?;
             return show_response(publisher, self.tenant, response).await;
+        }
+        let deadline = Instant::now() + WAIT_MAX;
+        if let (Route::Merge, Some(NewMessage { topic, .. })) = (route, &in_query) {
+            let patch = publisher.compute(len, move || json::read::<Box<RawValue>>(&bytes));
+            let (topic, patch) = (topic.clone(), patch.await?.get().to_owned());
+            let write = RetainedWrite {
+                expected: ExpectedRetained::Anything,
+                change: RetainedChange::Merge { topic, patch },
+            };
+            let written = Box::pin(publisher.write_retained(&self.client, write, deadline)).await;
+            return written.map(response::outcome);
         }
         let check = move || match (route, in_query) {
             (Route::Batch, _) => {
@@ -189,10 +216,7 @@ impl Admitted<'_> {
             (_, None) => Ok(vec![message::check(json::read(&bytes)?, has_key)?]),
         };
         let messages = publisher.compute(len, check).await?;
-        let (client, deadline) = (
-            (&self.caller.pool_key[..], self.client),
-            Instant::now() + WAIT_MAX,
-        );
+        let client = (&self.caller.pool_key[..], self.client);
         let mut results = publisher.publish(client, messages, key, deadline).await?;
         if route == Route::Batch {
             if results.iter().all(Result::is_err) {

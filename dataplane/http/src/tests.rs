@@ -6,5 +6,6 @@ mod document;
 mod limits;
 mod publishes;
 mod requests;
+mod retained;
 mod rig;
 mod rights;

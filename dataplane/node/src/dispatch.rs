@@ -43,7 +43,9 @@ impl RequestHandler for Dispatcher {
         }
         match request.kind {
             // A restore would erase what was acknowledged.
-            NodeRequestKind::Publish(_) | NodeRequestKind::TryLogin { .. }
+            NodeRequestKind::Publish(_)
+            | NodeRequestKind::WriteRetained(_)
+            | NodeRequestKind::TryLogin { .. }
                 if self.acceptance.verdict().awaits_operator() =>
             {
                 NodeResponse::Unavailable
@@ -53,6 +55,14 @@ impl RequestHandler for Dispatcher {
                 Some(tenant) => NodeResponse::Published {
                     results: self.publisher.publish_for_api(tenant, messages).await,
                 },
+                None => NodeResponse::Unavailable,
+            },
+            NodeRequestKind::WriteRetained(write) => match request.tenant {
+                Some(tenant) => {
+                    let result = self.publisher.write_retained_for_api(tenant, write).await;
+                    let results = Ok(vec![result]);
+                    NodeResponse::Published { results }
+                }
                 None => NodeResponse::Unavailable,
             },
             NodeRequestKind::Backup { request: step } => match request.tenant {

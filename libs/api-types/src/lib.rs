@@ -218,7 +218,7 @@ pub use sign_up::{SignUp, SignUpSettings, SignUpSettingsPut};
 pub use spend_limits::{SpendAction, SpendLimit, SpendLimitPut};
 pub use stored::{
     DroppedMessages, PurgeResult, QueuedMessage, Receiver, Receivers, RetainedLevel,
-    RetainedMessagePut, RetainedPurge, StoredMessage,
+    RetainedMessagePut, RetainedPatch, RetainedPurge, StoredMessage,
 };
 pub use templates::{Template, TemplateFailure, TemplatePut, TemplateStatus};
 pub use tenant_details::{

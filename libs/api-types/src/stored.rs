@@ -31,7 +31,8 @@ pub struct StoredMessage {
     pub payload_base64: Option<String>,
     /// The byte at which the rest of the payload begins; null if the payload ends here.
     pub next_offset: Option<u64>,
-    /// An opaque text. If it differs between two parts of a payload, the message was replaced meanwhile.
+    /// An opaque text. If it differs between two parts of a payload, the message was replaced meanwhile. The `ETag` of a
+    /// retained message is `"r<version>"`.
     pub version: String,
     /// When it was stored.
     #[serde(with = "time::serde::rfc3339")]
@@ -105,6 +106,30 @@ pub struct RetainedLevel {
     /// Whether there are levels below it. List them with `topic` and a `/` as `topic_prefix`.
     pub has_children: bool,
 }
+
+/// `PATCH /v1/tenants/{tenant}/retained/message`: the changes to a JSON object (RFC 7396).
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(transparent)]
+pub struct RetainedPatch(pub serde_json::Map<String, serde_json::Value>);
+
+/// The derive would give the example to the names of the members.
+#[cfg(feature = "openapi")]
+impl utoipa::PartialSchema for RetainedPatch {
+    fn schema() -> utoipa::openapi::RefOr<utoipa::openapi::Schema> {
+        let description = "The changes to a JSON object (RFC 7396). Objects are merged member by member, null removes a member, \
+            and any other value replaces it.";
+        utoipa::openapi::ObjectBuilder::new()
+            .description(Some(description))
+            .additional_properties(Some(
+                utoipa::openapi::schema::AdditionalProperties::FreeForm(true),
+            ))
+            .examples([serde_json::json!({"mode": "eco", "holiday": null})])
+            .into()
+    }
+}
+
+#[cfg(feature = "openapi")]
+impl ToSchema for RetainedPatch {}
 
 /// `PUT /v1/tenants/{tenant}/retained/message`
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize, ToSchema)]

@@ -21,6 +21,8 @@ impl ClusterLevel {
     pub const FAIR_ORGANIZATIONS: Self = Self(7);
     /// A node session can have a long lease, and a leader can be asked to hold a batch until its next commit.
     pub const PACE_AND_LONG_LEASES: Self = Self(7);
+    /// A command can set a retained message only if the topic has a certain one.
+    pub const CONDITIONAL_RETAINED: Self = Self(7);
     /// Nodes with the role `devices` reassign slots too.
     pub const ALL_NODES_REBALANCE: Self = Self(7);
     /// The highest level that this version knows.

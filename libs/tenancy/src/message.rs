@@ -74,6 +74,44 @@ pub struct PublishRequest {
     pub idempotency_key: Option<String>,
 }
 
+/// A write of a retained message that depends on the one which its topic has.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct RetainedWrite {
+    /// Otherwise nothing is written, and no subscriber gets a message.
+    pub expected: ExpectedRetained,
+    /// What is written.
+    pub change: RetainedChange,
+}
+
+/// What a writer expects of a topic.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "snake_case")]
+pub enum ExpectedRetained {
+    /// It may have a message, or none.
+    Anything,
+    /// It has no message.
+    NoMessage,
+    /// It has some message.
+    AnyMessage,
+    /// Its message has one of these versions.
+    Versions(Vec<u64>),
+}
+
+/// How a retained message changes.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "snake_case")]
+pub enum RetainedChange {
+    /// This one replaces it. An empty payload removes it.
+    Set(Box<NewMessage>),
+    /// A JSON object is merged into its payload (RFC 7396).
+    Merge {
+        /// The topic name.
+        topic: String,
+        /// The text of the object.
+        patch: String,
+    },
+}
+
 /// What has become of a message that was not refused.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
@@ -167,6 +205,8 @@ message_error_codes! {
     MethodNotAllowed = "method_not_allowed", 405, "Method not allowed";
     RequestTimeout = "request_timeout", 408, "Request timeout";
     NoReceivers = "no_receivers", 409, "No receivers";
+    StaleRevision = "stale_revision", 412, "Stale revision";
+    AlreadyExists = "already_exists", 412, "Already exists";
     BodyTooLarge = "body_too_large", 413, "Body too large";
     UnsupportedMediaType = "unsupported_media_type", 415, "Unsupported media type";
     ValidationFailed = "validation_failed", 422, "Validation failed";
@@ -190,7 +230,9 @@ mod tests {
             r#""correlation_data_base64":"AQ==","payload_is_utf8":true,"user_properties":[{"name":"n","value":"v"}]}],"#,
             r#""idempotency_key":"k"}"#
         );
-        for golden in [publish, r#"{"kind":"serves"}"#] {
+        let set = r#"{"kind":"write_retained","expected":{"versions":[7]},"change":{"set":{"topic":"a","payload":""}}}"#;
+        let merge = r#"{"kind":"write_retained","expected":"anything","change":{"merge":{"topic":"a","patch":"{}"}}}"#;
+        for golden in [publish, set, merge, r#"{"kind":"serves"}"#] {
             let kind: NodeRequestKind = serde_json::from_str(golden).unwrap();
             assert_eq!(serde_json::to_string(&kind).unwrap(), golden);
         }

@@ -109,6 +109,8 @@ pub enum NodeRequestKind {
     },
     /// Publish messages with all rights in the tenant: [`NodeResponse::Published`].
     Publish(PublishRequest),
+    /// The same for one retained message that depends on the former one.
+    WriteRetained(crate::message::RetainedWrite),
     /// Something about retained messages, a queue or the receivers of a topic: [`NodeResponse::Stored`].
     Stored {
         /// What the node is to do.

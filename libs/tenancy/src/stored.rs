@@ -195,7 +195,7 @@ pub struct MessageExcerpt {
     pub payload: ShownBytes,
     /// Where the rest of the payload begins, if there is a rest.
     pub next_offset: Option<u64>,
-    /// When it was stored, by the clock of its shard. Unlike the date, this is the same in every response.
+    /// It is the same in every response, and another one for the next message in its place.
     pub version: u64,
     /// When it was stored, in Unix milliseconds.
     pub stored_at_ms: u64,

@@ -97,6 +97,8 @@ def call(
             return nodes.publish(idempotency_key=key, **body)
         case "publish_batch":
             return nodes.publish_batch(body["messages"], idempotency_key=key)
+        case "merge_retained":
+            return nodes.merge_retained(given["topic"], body)
         case "request":
             return nodes.request(**body)
         case "verify_integration":

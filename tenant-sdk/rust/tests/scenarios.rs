@@ -70,7 +70,7 @@ impl Scenario {
     async fn run(&self) -> Result<Value, Error> {
         match self.call.as_str() {
             "verify_webhook" | "verify_integration" => Ok(self.verify_webhook()),
-            "publish" | "publish_batch" | "request" => {
+            "publish" | "publish_batch" | "request" | "merge_retained" => {
                 Ok(json!({"value": self.call_nodes().await?}))
             }
             _ => self.call_api().await,
@@ -158,6 +158,10 @@ impl Scenario {
                 json!(nodes.publish_with_key(&self.argument("body"), key).await?)
             }
             ("publish_batch", None) => json!(nodes.publish_batch(&self.argument("body")).await?),
+            ("merge_retained", None) => {
+                let topic: String = self.argument("topic");
+                json!(nodes.merge_retained(&topic, &self.argument("body")).await?)
+            }
             ("request", None) => json!(nodes.request(&self.argument("body")).await?),
             unknown => panic!("there is no call {unknown:?}"),
         })

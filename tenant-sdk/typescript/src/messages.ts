@@ -8,6 +8,7 @@ import type {
   NewRequest,
   PublishResult,
   ReceivedMessage,
+  RetainedPatch,
 } from "./generated/models.js";
 import { type Login, usernameAndPassword } from "./login.js";
 import { type Result, Transport, type TransportOptions } from "./transport.js";
@@ -69,6 +70,18 @@ export class MessageClient {
       body: request,
       isRepeatable: false,
       waitMs: REQUEST_WAIT_MS_MAX,
+      signal: options.signal,
+    });
+  }
+
+  /** Merges a JSON object into the retained message of a topic. Writers of different members lose no update. */
+  mergeRetained(topic: string, patch: RetainedPatch, options: CallOptions = {}): Promise<Result<PublishResult>> {
+    return this.#transport.json({
+      method: "PATCH",
+      path: ["v1", "retained"],
+      query: { topic },
+      body: patch,
+      isRepeatable: true,
       signal: options.signal,
     });
   }

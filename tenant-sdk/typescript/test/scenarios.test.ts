@@ -24,6 +24,7 @@ interface Arguments {
   body: never;
   count: number;
   secret: string;
+  topic: string;
   headers: Record<string, string>;
   status?: sdk.TenantStatus;
   wait?: "applied";
@@ -79,6 +80,8 @@ async function run({ urls, attempts, call, arguments: given }: Scenario): Promis
       return single(nodes.publish(body, { idempotencyKey }));
     case "publish_batch":
       return single(nodes.publishBatch((body as sdk.MessageBatch).messages, { idempotencyKey }));
+    case "merge_retained":
+      return single(nodes.mergeRetained(given.topic, body));
     case "request":
       return single(nodes.request(body));
     case "verify_integration":

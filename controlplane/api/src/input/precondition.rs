@@ -1,4 +1,4 @@
-//! `If-Match`: the version that the caller has read. `If-None-Match: *`: a PUT may only create.
+//! `If-Match`: the version that the caller has read. `If-None-Match: *`: a write may only create.
 
 use axum::http::request::Parts;
 use axum::http::{HeaderMap, Method, header};
@@ -6,6 +6,7 @@ use serde_json::Value;
 use tessera_api_types::ErrorCode;
 use tessera_api_types::headers::etag;
 use tessera_domain::IfMatch;
+use tessera_tenancy::message::ExpectedRetained;
 
 use crate::error::ApiError;
 use crate::input::extract::single;
@@ -17,20 +18,21 @@ pub(crate) struct Precondition {
     must_be_new: bool,
 }
 
-/// Refuses a PUT with an `If-None-Match` that its operation would ignore, and so replace what the caller wants to keep.
-pub(crate) fn check_if_none_match(
+/// Refuses a write with a condition that its operation would ignore, and so change what the caller wants to keep.
+pub(crate) fn check_conditions(
     method: &Method,
     headers: &HeaderMap,
     operation: &Value,
 ) -> Result<(), ApiError> {
-    if method != Method::PUT || !headers.contains_key(header::IF_NONE_MATCH) {
+    if method.is_safe() {
         return Ok(());
     }
-    let mut parameters = operation["parameters"].as_array().into_iter().flatten();
-    if !parameters.any(|parameter| parameter["name"] == "If-None-Match") {
-        return Err(ApiError::malformed(
-            "this operation does not support the header `If-None-Match`",
-        ));
+    for name in ["If-Match", "If-None-Match"] {
+        let mut parameters = operation["parameters"].as_array().into_iter().flatten();
+        if headers.contains_key(name) && !parameters.any(|parameter| parameter["name"] == name) {
+            let detail = format!("this operation does not support the header `{name}`");
+            return Err(ApiError::malformed(detail));
+        }
     }
     let values = headers.get_all(header::IF_NONE_MATCH);
     if values.iter().any(|value| value != "*") {
@@ -42,14 +44,14 @@ pub(crate) fn check_if_none_match(
 }
 
 impl Precondition {
-    /// Reads the headers of a request that has passed [`check_if_none_match`].
+    /// Reads the headers of a request that has passed [`check_conditions`].
     pub(crate) fn read(parts: &Parts) -> Result<Self, ApiError> {
         let if_match = single(parts, &header::IF_MATCH)?.map(IfMatch::parse);
         Ok(Self {
             if_match: if_match
                 .transpose()
                 .map_err(|error| ApiError::malformed(error.to_string()))?,
-            must_be_new: parts.method == Method::PUT
+            must_be_new: !parts.method.is_safe()
                 && parts.headers.contains_key(header::IF_NONE_MATCH),
         })
     }
@@ -68,7 +70,21 @@ impl Precondition {
         }
     }
 
-    /// The same, and refuses a request without `If-Match`.
+    /// The same for a retained message, whose version only the nodes know.
+    pub(crate) fn for_retained(self) -> ExpectedRetained {
+        match (self.if_match, self.must_be_new) {
+            (None, false) => ExpectedRetained::Anything,
+            (None, true) => ExpectedRetained::NoMessage,
+            (Some(IfMatch::Any), false) => ExpectedRetained::AnyMessage,
+            (Some(IfMatch::Revisions(tags)), false) => {
+                ExpectedRetained::Versions(tags.into_iter().flatten().collect())
+            }
+            // Nothing meets both conditions.
+            (Some(_), true) => ExpectedRetained::Versions(Vec::new()),
+        }
+    }
+
+    /// The same as [`check`](Self::check), and refuses a request without `If-Match`.
     pub(crate) fn require(&self, revision: u64) -> Result<(), ApiError> {
         if self.if_match.is_none() {
             let detail = format!(

@@ -32,7 +32,26 @@ impl App {
             messages: vec![message],
             idempotency_key,
         };
-        let results = self.request_publish(tenant, request).await?;
+        self.request_one(tenant, NodeRequestKind::Publish(request))
+            .await
+    }
+
+    /// Publishes a retained message that depends on the former one.
+    pub(crate) async fn write_retained(
+        &self,
+        tenant: TenantId,
+        write: message::RetainedWrite,
+    ) -> Result<PublishOutcome, ApiError> {
+        self.request_one(tenant, NodeRequestKind::WriteRetained(write))
+            .await
+    }
+
+    async fn request_one(
+        &self,
+        tenant: TenantId,
+        kind: NodeRequestKind,
+    ) -> Result<PublishOutcome, ApiError> {
+        let results = self.request_publish(tenant, kind).await?;
         let first = results.map(|results| results.into_iter().next());
         let result = first.transpose().ok_or_else(ApiError::internal)?;
         result.flatten().map_err(|mut error| {
@@ -47,15 +66,16 @@ impl App {
         tenant: TenantId,
         request: PublishRequest,
     ) -> Result<Vec<PublishResult>, ApiError> {
-        Ok(self.request_publish(tenant, request).await??)
+        Ok(self
+            .request_publish(tenant, NodeRequestKind::Publish(request))
+            .await??)
     }
 
     async fn request_publish(
         &self,
         tenant: TenantId,
-        request: PublishRequest,
+        kind: NodeRequestKind,
     ) -> Result<Result<Vec<PublishResult>, MessageError>, ApiError> {
-        let kind = NodeRequestKind::Publish(request);
         let response = self.request_serving_node(tenant, kind).await?;
         let NodeResponse::Published { results } = response else {
             let detail = "the broker did not confirm the messages";

@@ -1,14 +1,18 @@
 //! `/v1/tenants/{tenant}/retained`: only the nodes have these messages.
 
-use axum::http::StatusCode;
 use axum::http::request::Parts;
+use axum::http::{StatusCode, header};
 use axum::response::{IntoResponse, Json, Response};
 use serde::Deserialize;
+use tessera_api_types::headers::etag;
 use tessera_api_types::{
-    NewMessage, Page, PurgeResult, RetainedLevel, RetainedMessagePut, RetainedPurge, StoredMessage,
+    NewMessage, Page, PurgeResult, RetainedLevel, RetainedMessagePut, RetainedPatch, RetainedPurge,
+    StoredMessage,
 };
 use tessera_domain::stored::{check_filter, check_topic, check_topic_prefix};
 use tessera_domain::{Scope, Violation};
+use tessera_tenancy::encoding::to_utf8;
+use tessera_tenancy::message::{ExpectedRetained, RetainedChange, RetainedWrite};
 use tessera_tenancy::stored::{MessageExcerpt, StoredRequest, StoredResponse};
 use tessera_tenancy::{TenantId, encode_hex};
 use utoipa_axum::router::OpenApiRouter;
@@ -18,6 +22,7 @@ use crate::app::audit_sampling::Activity;
 use crate::error::ApiError;
 use crate::input::extract::{At, Body, Params};
 use crate::input::list::{ListParams, Paging};
+use crate::input::precondition::Precondition;
 use crate::nodes::publish::to_node;
 use crate::nodes::stored::{check_parameter, no_response, shape};
 use crate::random::random_bytes;
@@ -39,6 +44,7 @@ pub(crate) fn resource() -> Resource {
         .routes(routes!(
             get_retained_message,
             put_retained_message,
+            merge_retained_message,
             delete_retained_message
         ))
         .routes(routes!(purge_retained_messages));
@@ -172,7 +178,7 @@ async fn list_retained_levels(
 /// 404 if the topic has none. Get the rest of a longer payload with `offset`.
 #[utoipa::path(get, path = "/v1/tenants/{tenant}/retained/message", tag = "retained",
     params(("tenant" = String, Path, description = "Its id or slug"), PartParams),
-    responses((status = 200, body = StoredMessage, description = "The message")))]
+    responses((status = 200, body = StoredMessage, description = "The message", headers(("ETag" = String)))))]
 async fn get_retained_message(
     read: Read,
     At(tenant): At<String>,
@@ -185,41 +191,86 @@ async fn get_retained_message(
         .try_into()
         .unwrap_or(BEYOND_PAYLOAD);
     let message = find_retained(&read.app, tenant, &params.topic, offset).await?;
-    Ok(Json(shape(message)).into_response())
+    let etag = [(header::ETAG, etag(message.version))];
+    Ok((etag, Json(shape(message))).into_response())
 }
 
 /// Sets the retained message of a topic.
 ///
 /// The message is published with RETAIN, so subscribers get it, and the tenant's limits apply. The body may have 256 KiB.
+/// A write that its condition refuses reaches no subscriber.
 #[utoipa::path(put, path = "/v1/tenants/{tenant}/retained/message", tag = "retained",
-    params(("tenant" = String, Path, description = "Its id or slug"), TopicParams),
+    params(("tenant" = String, Path, description = "Its id or slug"), TopicParams,
+        ("If-Match" = Option<String>, Header, description = "The `ETag` that was read: 412 if the topic has another message, or none"),
+        ("If-None-Match" = Option<String>, Header, description = "With `*`, 412 if the topic has a message")),
     request_body = RetainedMessagePut,
     responses((status = 204, description = "It is published")))]
 async fn put_retained_message(
     read: Read,
+    parts: Parts,
     At(tenant): At<String>,
     Params(TopicParams { topic }): Params<TopicParams>,
     body: Body<RetainedMessagePut, MESSAGE_BODY_LEN_MAX>,
 ) -> Result<StatusCode, ApiError> {
     let (tenant, audit) = begin_change(&read, &tenant, &topic).await?;
     check_parameter("topic", check_topic(&topic))?;
-    publish(&read, tenant, message_of(topic, body.value)?, audit).await
+    let expected = Precondition::read(&parts)?.for_retained();
+    publish(
+        &read,
+        tenant,
+        (message_of(topic, body.value)?, expected),
+        audit,
+    )
+    .await
+}
+
+/// Merges a JSON object into the retained message of a topic.
+///
+/// Writers of different members lose no update. The result is published with RETAIN and QoS 1, and may have 256 KiB. It keeps
+/// the properties of the former message, and its expiry begins anew. A topic without a message gets one. 422 if its message is no JSON object.
+#[utoipa::path(patch, path = "/v1/tenants/{tenant}/retained/message", tag = "retained",
+    params(("tenant" = String, Path, description = "Its id or slug"), TopicParams,
+        ("If-Match" = Option<String>, Header, description = "The `ETag` that was read: 412 if the topic has another message, or none"),
+        ("If-None-Match" = Option<String>, Header, description = "With `*`, 412 if the topic has a message")),
+    request_body(content((RetainedPatch = "application/json"), (RetainedPatch = "application/merge-patch+json"))),
+    responses((status = 204, description = "It is published")))]
+async fn merge_retained_message(
+    read: Read,
+    parts: Parts,
+    At(tenant): At<String>,
+    Params(TopicParams { topic }): Params<TopicParams>,
+    body: Body<RetainedPatch, MESSAGE_BODY_LEN_MAX>,
+) -> Result<StatusCode, ApiError> {
+    let (tenant, audit) = begin_change(&read, &tenant, &topic).await?;
+    check_parameter("topic", check_topic(&topic))?;
+    // The text, because the parsed value has rounded its numbers.
+    let patch = String::from_utf8_lossy(&to_utf8(&body.bytes)).into_owned();
+    let write = RetainedWrite {
+        expected: Precondition::read(&parts)?.for_retained(),
+        change: RetainedChange::Merge { topic, patch },
+    };
+    admit(&read, tenant, audit).await?;
+    read.app.write_retained(tenant, write).await?;
+    Ok(StatusCode::NO_CONTENT)
 }
 
 /// Removes the retained message of a topic.
 ///
 /// An empty message is published with RETAIN, so subscribers learn of it. 404 if the topic has no retained message.
 #[utoipa::path(delete, path = "/v1/tenants/{tenant}/retained/message", tag = "retained",
-    params(("tenant" = String, Path, description = "Its id or slug"), TopicParams),
+    params(("tenant" = String, Path, description = "Its id or slug"), TopicParams,
+        ("If-Match" = Option<String>, Header, description = "The `ETag` that was read: 412 if the topic has another message, or none")),
     responses((status = 204, description = "It is removed")))]
 async fn delete_retained_message(
     read: Read,
+    parts: Parts,
     At(tenant): At<String>,
     Params(TopicParams { topic }): Params<TopicParams>,
 ) -> Result<StatusCode, ApiError> {
     let (tenant, audit) = begin_change(&read, &tenant, &topic).await?;
     find_retained(&read.app, tenant, &topic, BEYOND_PAYLOAD).await?;
-    publish(&read, tenant, NewMessage::new(topic, ""), audit).await
+    let expected = Precondition::read(&parts)?.for_retained();
+    publish(&read, tenant, (NewMessage::new(topic, ""), expected), audit).await
 }
 
 /// Removes up to 1,000 retained messages that a filter matches, and tells no subscriber.
@@ -301,20 +352,30 @@ async fn begin_change(
     Ok((tenant.id, Audit::of("retained", topics).in_tenant(&tenant)))
 }
 
+async fn admit(read: &Read, tenant: TenantId, audit: Audit) -> Result<(), ApiError> {
+    read.app.admit_publish(tenant)?;
+    read.record_sampled(Activity::Retain, tenant, audit).await
+}
+
 async fn publish(
     read: &Read,
     tenant: TenantId,
-    mut message: NewMessage,
+    (mut message, expected): (NewMessage, ExpectedRetained),
     audit: Audit,
 ) -> Result<StatusCode, ApiError> {
     message.retain = Some(true);
+    admit(read, tenant, audit).await?;
+    if expected != ExpectedRetained::Anything {
+        let change = RetainedChange::Set(Box::new(to_node(message)));
+        let write = RetainedWrite { expected, change };
+        read.app.write_retained(tenant, write).await?;
+        return Ok(StatusCode::NO_CONTENT);
+    }
     // Nodes need a key for QoS 2. A repeated PUT must set the message again, so each one has a new key.
     let key = match message.qos {
         Some(2) => Some(encode_hex(&random_bytes::<16>()?)),
         Some(_) | None => None,
     };
-    read.app.admit_publish(tenant)?;
-    read.record_sampled(Activity::Retain, tenant, audit).await?;
     read.app.publish_one(tenant, to_node(message), key).await?;
     Ok(StatusCode::NO_CONTENT)
 }

@@ -23,7 +23,7 @@ use crate::access::client_address::ClientAddress;
 use crate::admission::permits::RequestPermits;
 use crate::app::App;
 use crate::error::ApiError;
-use crate::input::precondition::check_if_none_match;
+use crate::input::precondition::check_conditions;
 use crate::quote::shortened;
 use crate::random::random_bytes;
 use crate::routing::node_channel;
@@ -61,7 +61,7 @@ pub(crate) async fn edge(
         .contract
         .operation(request.extensions(), request.method());
     let condition = operation.map_or(Ok(()), |operation| {
-        check_if_none_match(request.method(), request.headers(), operation)
+        check_conditions(request.method(), request.headers(), operation)
     });
     let operation = operation.and_then(|operation| operation["operationId"].as_str());
     let peer = request.extensions().get::<Peer>();

@@ -238,6 +238,7 @@ pub(crate) fn answer_from(
             | NodeRequestKind::SubscribeIntegration(_)
             | NodeRequestKind::Backup { .. }
             | NodeRequestKind::Publish(_)
+            | NodeRequestKind::WriteRetained(_)
             | NodeRequestKind::Diagnosis { .. }
             | NodeRequestKind::Unknown => {
                 return NodeResponse::Unavailable;

@@ -109,9 +109,11 @@ impl Setup {
             *noted.lock().unwrap() = json!(request.kind);
             match &request.kind {
                 NodeRequestKind::Stored { request } => respond(request),
-                NodeRequestKind::Publish(_) => NodeResponse::Published {
-                    results: Ok(vec![Ok(PublishOutcome::Accepted)]),
-                },
+                NodeRequestKind::Publish(_) | NodeRequestKind::WriteRetained(_) => {
+                    NodeResponse::Published {
+                        results: Ok(vec![Ok(PublishOutcome::Accepted)]),
+                    }
+                }
                 _ => about_clients(request),
             }
         };
@@ -215,6 +217,50 @@ async fn retained_messages_are_read_in_pages_and_the_first_read_is_audited() {
         .map(|entry| &entry["operation"])
         .collect();
     assert_eq!(operations, ["list_retained_messages"]);
+}
+
+#[tokio::test]
+async fn the_conditions_of_a_write_go_to_the_node_and_no_other_write_ignores_one() {
+    let setup = Setup::start().await;
+    let (rig, path) = (&setup.rig, format!("{T}/retained/message?topic=t"));
+    assert_eq!(rig.get(&path).expect(200).await.header("etag"), "\"r7\"");
+    let body = json!({"payload": "x"});
+    for (call, (name, value), expected) in [
+        (
+            rig.put(&path, &body),
+            ("If-Match", "\"r7\", W/\"r8\""),
+            json!({"versions": [7]}),
+        ),
+        (
+            rig.put(&path, &body),
+            ("If-None-Match", "*"),
+            json!("no_message"),
+        ),
+        (
+            rig.patch(&path, &body),
+            ("If-None-Match", "*"),
+            json!("no_message"),
+        ),
+        (rig.delete(&path), ("If-Match", "*"), json!("any_message")),
+    ] {
+        call.header(name, value).expect(204).await;
+        assert_eq!(setup.asked()["expected"], expected);
+    }
+    for (call, name) in [
+        (rig.delete(&path), "If-None-Match"),
+        (
+            rig.post(
+                &format!("{T}/messages"),
+                &json!({"topic": "t", "payload": "x"}),
+            ),
+            "If-Match",
+        ),
+        (rig.delete(&format!("{T}/clients/none")), "If-Match"),
+    ] {
+        call.header(name, "*")
+            .refused(400, "malformed_request")
+            .await;
+    }
 }
 
 #[tokio::test]

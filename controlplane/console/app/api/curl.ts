@@ -2,7 +2,7 @@ import { Tessera } from "tessera-sdk";
 import { shellWord } from "../format/text";
 
 /** The headers that say something which curl does not know. */
-const HEADERS = ["content-type", "if-match"];
+const HEADERS = ["content-type", "if-match", "if-none-match"];
 
 /** The first request of `send`, as a command. Nothing is sent. Throws what `send` throws before that request. */
 export async function curlCommand(origin: string, send: (api: Tessera) => Promise<unknown>): Promise<string> {

@@ -131,11 +131,11 @@ async fn remove_from_page(
         .await?;
     let mut rights = state.publisher_rights.of(tenant);
     page.messages
-        .retain(|(found, _)| rights.is_purged(found.writer));
+        .retain(|(found, ..)| rights.is_purged(found.writer));
     let clears = page
         .messages
         .iter()
-        .map(|(found, _)| retain.clear_written_by(tenant, &found.message.topic, found.writer));
+        .map(|(found, ..)| retain.clear_written_by(tenant, &found.message.topic, found.writer));
     try_join_all(clears).await?;
     Ok(page.next)
 }

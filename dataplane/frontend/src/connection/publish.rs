@@ -1,5 +1,6 @@
 //! A PUBLISH of the client: rate, authorisation, receivers, acknowledgement.
 
+mod conditional;
 mod delivery_recorder;
 mod earlier_wills;
 mod full_queue;
@@ -20,6 +21,7 @@ use tessera_mqtt::{Message, PacketId, Qos, ReasonCode};
 use tessera_session::{InboundPublish, Ticket};
 use tessera_tenancy::is_http_client;
 
+use self::conditional::take_expected_version;
 use self::delivery_recorder::DeliveryRecorder;
 use self::storing::OnRefusal;
 use super::session::completions::{PendingPublish, PublishOutcome};
@@ -108,7 +110,13 @@ impl Serving {
     }
 
     #[inline(always)]
-    fn route_with_room(&mut self, publish: ReceivedPublish) -> Result<Option<Box<Step>>, End> {
+    fn route_with_room(&mut self, mut publish: ReceivedPublish) -> Result<Option<Box<Step>>, End> {
+        if publish.publish.message.retain
+            && self.session.is_inner()
+            && let Some(version) = take_expected_version(&mut publish.publish.message)
+        {
+            return Ok(Some(Box::new(Step::PublishIf(publish, version))));
+        }
         if publish.publish.message.qos == Qos::ExactlyOnce && self.session.inbox.is_persistent() {
             return Ok(Some(Box::new(Step::PublishQos2(publish))));
         }
@@ -200,13 +208,25 @@ impl Serving {
         received: ReceivedPublish,
         qos2: Option<Qos2Publish>,
     ) -> Result<Option<Box<LargeFanOut>>, End> {
+        let in_flight = &self.session.tenant.retained_in_flight;
+        let retained = RetainedPublish::begin(in_flight, &received.publish.message);
+        self.fan_out_with(received, qos2, retained)
+    }
+
+    /// The same. Without `retained`, the message does not go to the store of retained messages.
+    #[inline(always)]
+    fn fan_out_with(
+        &mut self,
+        received: ReceivedPublish,
+        qos2: Option<Qos2Publish>,
+        retained: Option<RetainedPublish>,
+    ) -> Result<Option<Box<LargeFanOut>>, End> {
         let ReceivedPublish {
             publish,
             expires_at,
         } = received;
         let is_v3_repeat = publish.dup && !self.link.is_v5();
         let session = &mut *self.session;
-        let retained = RetainedPublish::begin(&session.tenant.retained_in_flight, &publish.message);
         let targets = session.known_targets(&publish.message);
         let tenant = &session.tenant;
         // MQTT 3 would for ever repeat a message that is larger than a queue, so that one is dropped and counted.

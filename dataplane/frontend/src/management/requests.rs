@@ -80,6 +80,7 @@ impl Frontend {
             | NodeRequestKind::Events { .. }
             | NodeRequestKind::Backup { .. }
             | NodeRequestKind::Publish(_)
+            | NodeRequestKind::WriteRetained(_)
             | NodeRequestKind::Unknown => Ok(NodeResponse::Unavailable),
         }
     }
@@ -201,6 +202,7 @@ fn without_data(kind: &NodeRequestKind) -> NodeResponse {
         | NodeRequestKind::Events { .. }
         | NodeRequestKind::Backup { .. }
         | NodeRequestKind::Publish(_)
+        | NodeRequestKind::WriteRetained(_)
         | NodeRequestKind::Diagnosis { .. }
         | NodeRequestKind::Unknown => NodeResponse::Unavailable,
     }

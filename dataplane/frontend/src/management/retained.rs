@@ -8,8 +8,8 @@ use futures_util::future::try_join_all;
 use tessera_mqtt::{Message, TopicFilter, TopicName};
 use tessera_retain::{BrowseRequest, BrowsedPage, LevelPage, PutOutcome, PutRequest, RetainBounds};
 use tessera_tenancy::stored::{
-    LISTED_PAYLOAD_BYTES_MAX, PAGE_BYTES_MAX, PAYLOAD_PART_BYTES_MAX, REMOVED_MAX, StoredResponse,
-    count_within,
+    LISTED_PAYLOAD_BYTES_MAX, MessageExcerpt, PAGE_BYTES_MAX, PAYLOAD_PART_BYTES_MAX, REMOVED_MAX,
+    StoredResponse, count_within,
 };
 use tessera_tenancy::{PrincipalId, TenantId};
 
@@ -91,7 +91,7 @@ impl Frontend {
             .await?;
         let messages = page.messages.into_iter();
         let clears: Vec<_> = messages
-            .map(|(found, _)| clearing(found.message.topic, found.writer))
+            .map(|(found, ..)| clearing(found.message.topic, found.writer))
             .collect();
         let count = match dry_run {
             true => clears.len(),
@@ -132,15 +132,16 @@ impl Frontend {
         let mut page = self.browse_retained(tenant, request, time.now_ms).await?;
         let (mut rights, stored) = (self.state.publisher_rights.of(tenant), page.messages.len());
         page.messages
-            .retain(|(found, _)| !rights.is_purged(found.writer));
+            .retain(|(found, ..)| !rights.is_purged(found.writer));
         if page.messages.len() < stored {
             // One may have been committed after the search had passed its topic.
             self.state.due_purges.add(tenant);
         }
         let found = page.messages.iter();
         let mut messages: Vec<_> = found
-            .map(|(found, payload)| {
-                time.show(&found.message, payload, found.stored_at_ms, found.left)
+            .map(|(found, payload, version)| MessageExcerpt {
+                version: version.0,
+                ..time.show(&found.message, payload, found.stored_at_ms, found.left)
             })
             .collect();
         let left_out = messages.split_off(count_within(&messages, PAGE_BYTES_MAX));
@@ -185,5 +186,6 @@ fn clearing(topic: TopicName, writer: PrincipalId) -> PutRequest {
         bounds: RetainBounds::default(),
         has_room: false,
         origin: None,
+        if_version: None,
     }
 }

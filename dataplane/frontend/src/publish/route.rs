@@ -17,7 +17,7 @@ mod stored;
 pub(crate) use locations::{locate, until_located};
 pub(crate) use share::return_loan;
 pub(crate) use stored::spending::{items_per_step, spend};
-pub(crate) use stored::{submit_batches, submit_batches_soon};
+pub(crate) use stored::{retain_if, submit_batches, submit_batches_soon};
 
 pub(crate) use crate::tenant::store_future::{
     DeliveryError, Refused, StoreFuture, StoreFutures, Transient, outcome_of_task,

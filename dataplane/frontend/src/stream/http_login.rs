@@ -6,7 +6,9 @@ use std::time::Duration;
 use tessera_config::TenantObjects;
 use tessera_limits::TenantLimits;
 use tessera_login::{LoggedIn, Proof};
-use tessera_mqtt::{ClientId, Message};
+use tessera_mqtt::{ClientId, Message, TopicName};
+use tessera_retain::Current;
+use tessera_shard::ReadError;
 use tessera_tenancy::{Action, LimitCode, PrincipalId, TenantId};
 use tokio::time::Instant;
 
@@ -16,6 +18,33 @@ use crate::state::FrontendState;
 /// How long a login without a credential is used. The configuration does not say when a login webhook changes its mind,
 /// or when an issuer withdraws a key.
 const ISSUED_LOGIN_AGE_MAX: Duration = Duration::from_mins(1);
+
+/// A user property of a retained message that an inner connection publishes with `QoS` 1. Its value is a
+/// [version](CurrentRetained::version), a space, and the `QoS` that the message is to have. The message is stored only if its topic has that
+/// version, and only then delivered, without this property. Otherwise the PUBACK has the property.
+pub const IF_VERSION_PROPERTY: &str = "$if-version";
+
+/// What a topic has, for a write that depends on it.
+#[derive(Debug)]
+pub struct CurrentRetained {
+    /// For [`IF_VERSION_PROPERTY`].
+    pub version: u64,
+    /// If its payload is large, it is empty here.
+    pub message: Option<Message>,
+}
+
+/// Why a write cannot depend on a retained message now.
+#[derive(Debug, thiserror::Error)]
+pub enum RetainedUnreadable {
+    /// Some node may not know such writes.
+    #[error(
+        "conditional writes and merges need cluster level 7, which follows the upgrade of all nodes"
+    )]
+    LevelTooLow,
+    /// The store has not answered.
+    #[error("the retained message cannot be read: {0}")]
+    Read(#[from] ReadError),
+}
 
 /// Who an inner connection has logged in as, and under which configuration.
 #[derive(Debug)]
@@ -85,6 +114,25 @@ impl HttpLogin {
         };
         self.device
             .may(action, client.as_bytes(), message.topic.as_bytes())
+    }
+
+    /// The retained message of a topic, whatever the policy says.
+    pub async fn current_retained(
+        &self,
+        topic: &TopicName,
+    ) -> Result<CurrentRetained, RetainedUnreadable> {
+        let (state, tenant) = (&self.state, self.tenant());
+        if !state.retain.has_conditional_writes() {
+            return Err(RetainedUnreadable::LevelTooLow);
+        }
+        let now_ms = state.environment.now_ms();
+        let Current { version, message } = state.retain.current(tenant, topic, now_ms).await?;
+        let message =
+            message.filter(|found| !state.publisher_rights.of(tenant).is_purged(found.writer));
+        Ok(CurrentRetained {
+            version: version.0,
+            message: message.map(|found| found.message),
+        })
     }
 
     /// The bound of a limit that always has one.

@@ -41,6 +41,9 @@ pub(crate) enum Refused {
     /// The node's disk is full.
     #[error("the server has no room to store the message")]
     DiskFull,
+    /// The message was to be retained only in place of a certain one.
+    #[error("the topic has another retained message")]
+    OtherVersion,
     /// No shard can ever take this message for these receivers.
     #[error("not stored: {0}")]
     Unstorable(String),

@@ -157,6 +157,7 @@ async fn retain_as_before(harness: &Harness, topic: &str) {
         bounds: RetainBounds::default(),
         has_room: false,
         origin: None,
+        if_version: None,
     };
     let put = harness.retain.submit_put(tenant_id(ACME), &request).await;
     assert!(matches!(put, Ok(PutOutcome::Stored { .. })), "{put:?}");

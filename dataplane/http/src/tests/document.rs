@@ -16,6 +16,7 @@ use crate::json::{self, MessageBatch};
 use crate::message;
 use crate::publisher::REQUESTS_MAX;
 use crate::request::{NewRequest, TIMEOUT_SECONDS_DEFAULT, TIMEOUT_SECONDS_MAX};
+use crate::retained::MERGED_BYTES_MAX;
 use crate::routes::ROUTES;
 
 fn document() -> &'static Value {
@@ -24,12 +25,13 @@ fn document() -> &'static Value {
     &DOCUMENT
 }
 
-/// Fails unless the document promises this response to a POST.
+/// Fails unless the document promises this response.
 pub(super) fn assert_promised(path: &str, status: u16, media_type: &str, body: &Value) {
     let Some(route) = document()["paths"].get(path) else {
         return;
     };
-    let response = resolved(&route["post"]["responses"][status.to_string()]);
+    let operation = route.get("post").unwrap_or_else(|| &route["patch"]);
+    let response = resolved(&operation["responses"][status.to_string()]);
     assert_fits(&response["content"][media_type]["schema"], body);
 }
 
@@ -152,12 +154,17 @@ fn the_document_has_the_bounds_and_codes() {
     let text = document.to_string();
     for words in [
         format!("{} MiB", BATCH_BYTES_MAX >> 20),
+        format!("{} KiB", MERGED_BYTES_MAX >> 10),
         format!("{REMEMBERED_SECONDS} seconds"),
         format!("{REQUESTS_MAX} at once"),
     ] {
         assert!(text.contains(&words), "{words}");
     }
-    for code in MessageErrorCode::ALL {
+    // Only requests of the control plane have conditions.
+    for code in MessageErrorCode::ALL
+        .iter()
+        .filter(|code| code.status() != 412)
+    {
         let description = at(&format!("responses/Problem{}/description", code.status()));
         assert!(
             description

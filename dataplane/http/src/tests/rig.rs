@@ -202,7 +202,7 @@ impl Rig {
     }
 }
 
-/// A POST.
+/// A request with the method that its path takes.
 #[derive(Debug, Clone)]
 pub(super) struct Call {
     target: String,
@@ -245,8 +245,10 @@ impl Call {
         let headers: Vec<_> = headers
             .map(|(name, value)| format!("{name}: {value}\r\n"))
             .collect();
+        let is_merge = self.target.starts_with("/v1/retained");
+        let method = if is_merge { "PATCH" } else { "POST" };
         format!(
-            "POST {} HTTP/1.1\r\nHost: localhost\r\n{}\r\n",
+            "{method} {} HTTP/1.1\r\nHost: localhost\r\n{}\r\n",
             self.target,
             headers.concat()
         )

@@ -17,13 +17,14 @@ use tessera_store_base::{DueTenants, Erased, Reader, Writer, erase_span, transit
 use tessera_tenancy::{NodeId, TenantId};
 
 use crate::body::{
-    due_of, encode_value, large_payload_in, large_payload_of, split_value, writer_in,
+    DAMAGED, decode_value, due_of, encode_value, large_payload_in, large_payload_of, split_value,
+    writer_in,
 };
 use crate::command::{Command, Reply};
 use crate::keys::{Row, due_until, everything_but_figures};
 use crate::lookup::Lookup;
-use crate::message::{PUTS_MAX, PutOutcome, RetainBounds, TenantFigures};
-use crate::path::is_path;
+use crate::message::{PUTS_MAX, PutOutcome, RetainBounds, TenantFigures, Version};
+use crate::path::{is_path, topic_of};
 
 /// Rows that one expire command handles. Each touches three rows, so the command stays below 1,000.
 const EXPIRED_MAX: usize = 300;
@@ -105,6 +106,13 @@ pub(crate) fn apply_command(
     if *command == Command::Erase {
         return Ok((Reply::Erased(erase(rows, tenant)?), None));
     }
+    if let Command::IfVersion { version, write } = command {
+        return match version_of(rows, tenant, write, cx.time_ms)? {
+            Some(found) if found == *version => apply_command(cx, rows, tenant, write),
+            Some(_) => Ok((Reply::Put(PutOutcome::OtherVersion), None)),
+            None => Ok((Reply::Malformed, None)),
+        };
+    }
     let before = read_figures(rows.get(&Row::Figures.key(tenant))?.as_deref())?;
     let (command, tolerance) = if let Command::Replacing { tolerance, put } = command {
         (&**put, Some(*tolerance))
@@ -155,11 +163,30 @@ pub(crate) fn apply_command(
         }
         Command::Expire => change.expire()?,
         // Handled above.
-        Command::Erase | Command::Timed { .. } | Command::Replacing { .. } => Reply::Malformed,
+        Command::Erase
+        | Command::Timed { .. }
+        | Command::Replacing { .. }
+        | Command::IfVersion { .. } => Reply::Malformed,
     };
     let due_ms = change.due_ms;
     change.finish(before)?;
     Ok((reply, due_ms))
+}
+
+/// The version of the topic that a command writes. `None`: it writes no single topic.
+fn version_of(
+    rows: &dyn RowsMut,
+    tenant: TenantId,
+    write: &Command<'_>,
+    now_ms: u64,
+) -> Result<Option<Version>, RowError> {
+    let Some((path, topic)) = write.path().and_then(|path| Some((path, topic_of(path)?))) else {
+        return Ok(None);
+    };
+    let value = rows.get(&Row::Message { path }.key(tenant))?;
+    let stored = value.map(|value| decode_value(topic, &value, now_ms).ok_or(DAMAGED));
+    let stored = stored.transpose()?.flatten();
+    Ok(Some(stored.as_ref().map_or(Version::NONE, Version::of)))
 }
 
 /// Removes some rows of a tenant. The figures are removed last, so that they show that more is

@@ -8,7 +8,7 @@ use tessera_store_base::payloads::Excerpt;
 use tessera_tenancy::TenantId;
 
 use crate::body::DAMAGED;
-use crate::message::{Matches, RetainedMessage};
+use crate::message::{Matches, RetainedMessage, Version};
 use crate::path::topic_of;
 
 /// Which messages are wanted, and what of them.
@@ -28,7 +28,7 @@ pub struct BrowseRequest {
 #[derive(Debug, Default)]
 pub struct BrowsedPage {
     /// Sorted level by level, shorter levels first. Each has an empty payload, and beside it the wanted bytes of its own.
-    pub messages: Vec<(RetainedMessage, Excerpt)>,
+    pub messages: Vec<(RetainedMessage, Excerpt, Version)>,
     /// The topic at which the next page begins. A page can be empty and still have it.
     pub next: Option<TopicName>,
     /// How many rows were read for it.
@@ -50,13 +50,14 @@ pub(crate) fn with_excerpts(
     };
     let count = found.messages.len();
     for (at, mut retained) in found.messages.into_iter().enumerate() {
+        let version = Version::of(&retained);
         let inline = std::mem::take(&mut retained.message.payload);
         let large = found.unloaded.filter(|_| at + 1 == count);
         match Excerpt::read(rows, tenant, (&inline, large), payload)? {
             Some(excerpt) => {
                 // Otherwise its properties would keep the whole row in memory.
                 retained.message = retained.message.detached();
-                page.messages.push((retained, excerpt));
+                page.messages.push((retained, excerpt, version));
             }
             // The topic has got another message since an earlier step, so the next page reads it again.
             None => page.next = Some(retained.message.topic),

@@ -13,7 +13,7 @@ use tessera_store_base::payloads::Part;
 use tessera_store_base::{Erased, Reader, Writer};
 use tessera_tenancy::PrincipalId;
 
-use crate::message::{PutOutcome, RetainBounds};
+use crate::message::{PutOutcome, RetainBounds, Version};
 use crate::publisher::Origin;
 
 /// The form that this version writes and reads.
@@ -32,6 +32,7 @@ const PUT_COUNTED: u8 = 36;
 const CLEAR_COUNTED: u8 = 37;
 const CLEAR_WRITTEN_BY: u8 = 38;
 const REPLACING: u8 = 39;
+const IF_VERSION: u8 = 40;
 
 /// What [`Command::PutPart`] begins with.
 pub(crate) const PUT_PART_PREFIX: [u8; 2] = [FORM, PUT_PART];
@@ -70,6 +71,8 @@ pub(crate) enum Command<'a> {
     /// A put, timed or not, that leaves no topic with its former message. A replacement may exceed the bound by so many bytes.
     /// Beyond that, the former message is removed. It needs level 7.
     Replacing { tolerance: u64, put: Box<Self> },
+    /// A put or a clear that is applied only if its topic has this version. It needs level 7.
+    IfVersion { version: Version, write: Box<Self> },
 }
 
 impl<'a> Command<'a> {
@@ -118,11 +121,12 @@ impl<'a> Command<'a> {
             }
             Self::Timed { sent_at_ms, put } => put.write(out.u8(TIMED).u64(*sent_at_ms)),
             Self::Replacing { tolerance, put } => put.write(out.u8(REPLACING).varint(*tolerance)),
+            Self::IfVersion { version, write } => write.write(out.u8(IF_VERSION).u64(version.0)),
         }
     }
 
     /// How the command uses the disk.
-    pub(crate) const fn disk_use(&self) -> DiskUse {
+    pub(crate) fn disk_use(&self) -> DiskUse {
         match self {
             Self::Clear { .. } | Self::ClearWrittenBy { .. } | Self::Expire | Self::Erase => {
                 DiskUse::Frees
@@ -132,6 +136,21 @@ impl<'a> Command<'a> {
             | Self::PutPart(_)
             | Self::Timed { .. }
             | Self::Replacing { .. } => DiskUse::Stores,
+            Self::IfVersion { write, .. } => write.disk_use(),
+        }
+    }
+
+    /// The topic of a single put or clear.
+    pub(crate) fn path(&self) -> Option<&'a [u8]> {
+        match self {
+            Self::Put { path, .. } | Self::Clear { path, .. } => Some(path),
+            Self::Timed { put, .. } | Self::Replacing { put, .. } => put.path(),
+            Self::PutAll { .. }
+            | Self::PutPart(_)
+            | Self::ClearWrittenBy { .. }
+            | Self::Expire
+            | Self::Erase
+            | Self::IfVersion { .. } => None,
         }
     }
 
@@ -142,13 +161,23 @@ impl<'a> Command<'a> {
             return None;
         }
         let command = match reader.u8()? {
-            REPLACING => Self::Replacing {
-                tolerance: reader.varint()?,
-                put: Box::new(Self::read_timed(reader.u8()?, &mut reader)?),
+            IF_VERSION => Self::IfVersion {
+                version: Version(reader.u64()?),
+                write: Box::new(Self::read_replacing(reader.u8()?, &mut reader)?),
             },
-            kind => Self::read_timed(kind, &mut reader)?,
+            kind => Self::read_replacing(kind, &mut reader)?,
         };
         reader.end(command)
+    }
+
+    fn read_replacing(kind: u8, reader: &mut Reader<'a>) -> Option<Self> {
+        match kind {
+            REPLACING => Some(Self::Replacing {
+                tolerance: reader.varint()?,
+                put: Box::new(Self::read_timed(reader.u8()?, reader)?),
+            }),
+            _ => Self::read_timed(kind, reader),
+        }
     }
 
     fn read_timed(kind: u8, reader: &mut Reader<'a>) -> Option<Self> {
@@ -297,6 +326,7 @@ fn write_outcome(out: &mut Writer, outcome: PutOutcome) -> &mut Writer {
         PutOutcome::Expired => out.u8(3),
         PutOutcome::Full => out.u8(4),
         PutOutcome::Known => out.u8(6),
+        PutOutcome::OtherVersion => out.u8(8),
     }
 }
 
@@ -311,6 +341,7 @@ fn read_outcome(kind: u8, reader: &mut Reader<'_>) -> Option<PutOutcome> {
         3 => PutOutcome::Expired,
         4 => PutOutcome::Full,
         6 => PutOutcome::Known,
+        8 => PutOutcome::OtherVersion,
         _ => return None,
     })
 }
@@ -321,7 +352,7 @@ mod tests {
     use proptest::prelude::*;
     use tessera_tenancy::encode_hex;
 
-    fn golden() -> [(Command<'static>, &'static str); 11] {
+    fn golden() -> [(Command<'static>, &'static str); 12] {
         let bounds = RetainBounds {
             messages_max: 3,
             bytes_max: 300,
@@ -362,6 +393,13 @@ mod tests {
             ),
             (put, "0101 020161 03 ac02 04626f6479"),
             (clear(None), "0102 020161"),
+            (
+                Command::IfVersion {
+                    version: Version(0x0102),
+                    write: Box::new(clear(None)),
+                },
+                "0128 0000000000000102 02 020161",
+            ),
             (Command::Expire, "0103"),
             (Command::Erase, "0120"),
             (
@@ -428,6 +466,7 @@ mod tests {
             Reply::Put(PutOutcome::Expired),
             Reply::Put(PutOutcome::Full),
             Reply::Put(PutOutcome::Known),
+            Reply::Put(PutOutcome::OtherVersion),
             Reply::PutAll(vec![
                 PutOutcome::Stored { replaced: false },
                 PutOutcome::Full,

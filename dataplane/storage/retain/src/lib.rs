@@ -58,8 +58,8 @@ pub use browse::{BrowseRequest, BrowsedPage};
 pub use error::{ExpireError, PutError};
 pub use levels::LevelPage;
 pub use message::{
-    Expired, MatchCursor, Matches, PUTS_MAX, PutOutcome, PutRequest, RetainBounds, RetainedMessage,
-    TenantFigures,
+    Current, Expired, MatchCursor, Matches, PUTS_MAX, PutOutcome, PutRequest, RetainBounds,
+    RetainedMessage, TenantFigures, Version,
 };
 pub use service::{Retain, RetainedPage, RetainedPages, with_times_shifted};
 pub use tessera_store_base::{PublishOrigin, SessionIncarnation};

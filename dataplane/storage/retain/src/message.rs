@@ -4,6 +4,7 @@ use std::ops::Add;
 use std::sync::Arc;
 use std::time::Duration;
 
+use sha2::{Digest as _, Sha256};
 use tessera_mqtt::Message;
 use tessera_store_base::PublishOrigin;
 use tessera_store_base::payloads::PayloadRef;
@@ -28,6 +29,48 @@ pub struct PutRequest {
     /// Set for a QoS 2 message of a persistent session: if the client sends it again, nothing
     /// changes.
     pub origin: Option<PublishOrigin>,
+    /// Nothing changes unless the topic has this. It needs [`ClusterLevel::CONDITIONAL_RETAINED`](tessera_tenancy::ClusterLevel).
+    pub if_version: Option<Version>,
+}
+
+/// Tells what a topic has stored from whatever it has had before. It is a hash, so rows need no counter.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub struct Version(pub u64);
+
+impl Version {
+    /// That of a topic without a message.
+    pub const NONE: Self = Self(0);
+
+    /// That of a message as its row has it, so with the reference in place of a large payload.
+    pub(crate) fn of(stored: &RetainedMessage) -> Self {
+        let Message {
+            properties,
+            payload,
+            qos,
+            expiry_seconds,
+            ..
+        } = &stored.message;
+        let hash = Sha256::new()
+            .chain_update(stored.stored_at_ms.to_be_bytes())
+            .chain_update(stored.writer.as_bytes())
+            .chain_update([qos.as_u8()])
+            .chain_update(expiry_seconds.unwrap_or(0).to_be_bytes())
+            .chain_update((properties.as_bytes().len() as u64).to_be_bytes())
+            .chain_update(properties.as_bytes())
+            .chain_update(payload)
+            .finalize();
+        let first = hash.first_chunk().copied().unwrap_or_default();
+        Self(u64::from_be_bytes(first).max(1))
+    }
+}
+
+/// What a topic has, for a write that depends on it.
+#[derive(Debug, Clone)]
+pub struct Current {
+    /// For [`PutRequest::if_version`].
+    pub version: Version,
+    /// If its payload is large, it is empty here.
+    pub message: Option<RetainedMessage>,
 }
 
 /// Messages that share a command.
@@ -44,7 +87,10 @@ impl PutRequest {
     /// Whether the message can be stored with the command of others, as
     /// [`Retain::submit_puts`](crate::Retain::submit_puts) does it.
     pub fn can_share_a_command(&self) -> bool {
-        self.origin.is_none() && !self.message.payload.is_empty() && !self.message.is_large()
+        self.origin.is_none()
+            && self.if_version.is_none()
+            && !self.message.payload.is_empty()
+            && !self.message.is_large()
     }
 }
 
@@ -88,7 +134,7 @@ impl Default for RetainBounds {
     }
 }
 
-/// The result of a put. Except for `Full`, the change is on disk.
+/// The result of a put. Except for `Full` and `OtherVersion`, the change is on disk.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum PutOutcome {
     /// The topic has this message now.
@@ -107,6 +153,8 @@ pub enum PutOutcome {
     Full,
     /// The same publish was applied before. The topic may have another message now.
     Known,
+    /// The topic does not have the [expected version](PutRequest::if_version), and is unchanged.
+    OtherVersion,
 }
 
 /// One retained message.

@@ -29,7 +29,8 @@ use crate::error::PutError;
 use crate::keys::Row;
 use crate::lookup::Lookup;
 use crate::message::{
-    MatchCursor, Matches, PutOutcome, PutRequest, RetainBounds, RetainedMessage, TenantFigures,
+    Current, MatchCursor, Matches, PutOutcome, PutRequest, RetainBounds, RetainedMessage,
+    TenantFigures, Version,
 };
 use crate::path::path_of;
 use crate::publisher::{Origin, counted_max};
@@ -335,6 +336,13 @@ impl Retain {
             }
             Some(_) | None => command,
         };
+        let command = match requests.first().and_then(|first| first.if_version) {
+            Some(version) => Command::IfVersion {
+                version,
+                write: Box::new(command),
+            },
+            None => command,
+        };
         self.fences.submit(tenant, (&command).into())
     }
 
@@ -398,7 +406,34 @@ impl Retain {
         now_ms: u64,
     ) -> Result<Option<PrincipalId>, ReadError> {
         let writer = |retained: RetainedMessage, _: &[u8]| retained.writer;
-        self.read_topic(tenant, topic, now_ms, writer).await
+        self.read_topic(tenant, topic, (Freshness::Seen, now_ms), writer)
+            .await
+    }
+
+    /// Whether all nodes know [`PutRequest::if_version`].
+    pub fn has_conditional_writes(&self) -> bool {
+        self.store
+            .level()
+            .allows(ClusterLevel::CONDITIONAL_RETAINED)
+    }
+
+    /// What a topic has, after all that was committed before the call.
+    pub async fn current(
+        &self,
+        tenant: TenantId,
+        topic: &TopicName,
+        now_ms: u64,
+    ) -> Result<Current, ReadError> {
+        let current = |mut retained: RetainedMessage, value: &[u8]| {
+            let version = Version::of(&retained);
+            if large_payload_in(value).is_some() {
+                retained.message.payload.clear();
+            }
+            (version, Some(retained))
+        };
+        let found = self.read_topic(tenant, topic, (Freshness::Committed, now_ms), current);
+        let (version, message) = found.await?.unwrap_or((Version::NONE, None));
+        Ok(Current { version, message })
     }
 
     /// `of` gets the topic's message, and its stored value.
@@ -406,7 +441,7 @@ impl Retain {
         &self,
         tenant: TenantId,
         topic: &TopicName,
-        now_ms: u64,
+        (freshness, now_ms): (Freshness, u64),
         of: fn(RetainedMessage, &[u8]) -> T,
     ) -> Result<Option<T>, ReadError> {
         let (tenant, path) = (tenant.partition_of(topic.as_bytes()), path_of(topic));
@@ -419,7 +454,7 @@ impl Retain {
             Ok(message.map(|message| of(message, &value)))
         };
         let query = || Query::key(key.clone());
-        self.store.query(tenant, Freshness::Seen, query, read).await
+        self.store.query(tenant, freshness, query, read).await
     }
 
     /// The bytes of the topic, properties and payload of a topic's message. `None`: it has none.
@@ -435,7 +470,8 @@ impl Retain {
             }
             None => retained.message.body_bytes(),
         };
-        self.read_topic(tenant, topic, now_ms, bytes).await
+        self.read_topic(tenant, topic, (Freshness::Seen, now_ms), bytes)
+            .await
     }
 
     /// The same page as [`matching`](Self::matching), if one step is enough to find it and it has no large message; otherwise `None`. It runs on the caller's

@@ -128,6 +128,7 @@ fn request(topic: &str, payload: &str, expiry_seconds: Option<u32>) -> PutReques
         bounds: RetainBounds::default(),
         has_room: false,
         origin: None,
+        if_version: None,
     }
 }
 
@@ -237,6 +238,7 @@ async fn puts_of_one_topic_take_effect_in_the_order_of_the_calls() {
             bounds: RetainBounds::default(),
             has_room: false,
             origin: None,
+            if_version: None,
         };
         waits.push(node.retain().submit_put(tenant(1), &request));
     }

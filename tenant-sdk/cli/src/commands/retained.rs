@@ -6,9 +6,10 @@ use anyhow::{Context as _, ensure};
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
 use serde_json::json;
-use tessera_api_types::headers::PAGE_LIMIT_MAX;
-use tessera_api_types::{RetainedMessagePut, RetainedPurge, StoredMessage};
-use tessera_sdk::rest::Client;
+use tessera_api_types::headers::{PAGE_LIMIT_MAX, etag};
+use tessera_api_types::{RetainedMessagePut, RetainedPatch, RetainedPurge, StoredMessage};
+use tessera_sdk::rest::{Call, Client, TakesIfMatch};
+use tessera_tenancy::encoding::to_utf8;
 use tessera_tenancy::stored::ShownBytes;
 
 use super::publish::payload;
@@ -46,8 +47,10 @@ enum Action {
     Get(TopicArgs),
     /// Set a topic's retained message. Subscribers receive it.
     Set(SetArgs),
+    /// Merge a JSON object into a topic's retained message. Subscribers receive the result.
+    Merge(MergeArgs),
     /// Delete a topic's retained message. Subscribers receive an empty message.
-    Delete(TopicArgs),
+    Delete(WrittenTopic),
     /// Delete all matching messages without notifying subscribers. Without --yes, only count them.
     Purge {
         /// Tenant ID or slug.
@@ -69,9 +72,29 @@ struct TopicArgs {
 }
 
 #[derive(Debug, clap::Args)]
+struct WrittenTopic {
+    #[command(flatten)]
+    name: TopicArgs,
+    /// Change nothing unless the message has this version, which `get --output json` shows.
+    #[arg(long, value_name = "VERSION")]
+    if_version: Option<u64>,
+}
+
+#[derive(Debug, clap::Args)]
+struct MergeArgs {
+    #[command(flatten)]
+    target: WrittenTopic,
+    /// The members to change; null removes one. If it is absent or -, it is read from standard input.
+    json: Option<String>,
+}
+
+#[derive(Debug, clap::Args)]
 struct SetArgs {
     #[command(flatten)]
-    target: TopicArgs,
+    target: WrittenTopic,
+    /// Change nothing if the topic has a retained message.
+    #[arg(long, conflicts_with = "if_version")]
+    if_absent: bool,
     /// The payload. If it is absent or -, it is read from standard input.
     #[arg(allow_negative_numbers = true)]
     payload: Option<String>,
@@ -111,8 +134,11 @@ impl RetainedArgs {
                 print_message(format, message, &payload)
             }
             Action::Set(set) => set.run(&client).await,
-            Action::Delete(TopicArgs { tenant, topic }) => {
-                let deleted = client.api().delete_retained_message(&tenant, &topic).await;
+            Action::Merge(merge) => merge.run(&client).await,
+            Action::Delete(target) => {
+                let TopicArgs { tenant, topic } = &target.name;
+                let call = client.api().delete_retained_message(tenant, topic);
+                let deleted = target.condition_on(call).await;
                 deleted.with_context(|| format!("removing {topic}"))?;
                 note("removed");
                 Ok(())
@@ -133,7 +159,7 @@ impl TopicArgs {
     /// The first part of the message, and its whole payload.
     async fn read(&self, client: &Client) -> anyhow::Result<(StoredMessage, Vec<u8>)> {
         let request = || client.api().get_retained_message(&self.tenant, &self.topic);
-        let first = request().await?;
+        let first = request().await?.into_inner();
         let (mut payload, mut next_offset) = (bytes_of(&first)?, first.next_offset);
         while let Some(offset) = next_offset {
             let part = request().offset(offset).await?;
@@ -143,6 +169,33 @@ impl TopicArgs {
             next_offset = part.next_offset;
         }
         Ok((first, payload))
+    }
+}
+
+impl WrittenTopic {
+    fn condition_on<Operation: TakesIfMatch>(
+        &self,
+        call: Call<(), Operation>,
+    ) -> Call<(), Operation> {
+        match self.if_version {
+            Some(version) => call.if_match(&etag(version)),
+            None => call,
+        }
+    }
+}
+
+impl MergeArgs {
+    async fn run(self, client: &Client) -> anyhow::Result<()> {
+        let patch: RetainedPatch =
+            serde_json::from_slice(&to_utf8(&payload(self.json.as_deref())?)).map_err(|error| {
+                WrongArgument(format!("the changes must be a JSON object: {error}"))
+            })?;
+        let TopicArgs { tenant, topic } = &self.target.name;
+        let call = client.api().merge_retained_message(tenant, topic, &patch);
+        let merged = self.target.condition_on(call).await;
+        merged.with_context(|| format!("merging into {topic}"))?;
+        note("merged");
+        Ok(())
     }
 }
 
@@ -158,11 +211,12 @@ impl SetArgs {
         (put.payload, put.payload_base64) = text_or_base64(&payload(self.payload.as_deref())?);
         put.qos = Some(self.qos);
         put.content_type = self.content_type;
-        let TopicArgs { tenant, topic } = self.target;
-        let set = client
-            .api()
-            .put_retained_message(&tenant, &topic, &put)
-            .await;
+        let TopicArgs { tenant, topic } = &self.target.name;
+        let call = client.api().put_retained_message(tenant, topic, &put);
+        let set = match self.if_absent {
+            true => call.if_none_match("*").await,
+            false => self.target.condition_on(call).await,
+        };
         set.with_context(|| format!("setting {topic}"))?;
         note("retained");
         Ok(())

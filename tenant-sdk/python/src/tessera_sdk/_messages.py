@@ -92,6 +92,10 @@ class MessageClient:
         """
         return self._transport.send(_request(topic, payload, options), read_json)
 
+    def merge_retained(self, topic: str, patch: Mapping[str, object]) -> Response[PublishResult]:
+        """Merges a JSON object into the retained message of a topic. Writers of different members lose no update."""
+        return self._transport.send(_merge_retained(topic, patch), read_json)
+
 
 class AsyncMessageClient:
     """`MessageClient` for asyncio. Close it with `aclose`, or use it in an `async with` statement."""
@@ -134,6 +138,10 @@ class AsyncMessageClient:
         """Publishes a message and returns the device's response, as `MessageClient.request` does."""
         return await self._transport.send(_request(topic, payload, options), read_json)
 
+    async def merge_retained(self, topic: str, patch: Mapping[str, object]) -> Response[PublishResult]:
+        """Merges a JSON object into a retained message, as `MessageClient.merge_retained` does."""
+        return await self._transport.send(_merge_retained(topic, patch), read_json)
+
 
 def new_message(topic: str, payload: str | bytes, **options: Unpack[MessageOptions]) -> NewMessage:
     """A message with a payload of text or bytes."""
@@ -167,6 +175,10 @@ def _publish_batch(messages: list[NewMessage], key: str | None) -> Call:
 def _request(topic: str, payload: str | bytes, options: RequestOptions) -> Call:
     body = _body(topic, payload, options)
     return Call("POST", ("v1", "requests"), body=body, is_repeatable=False, wait=_REQUEST_SECONDS_MAX)
+
+
+def _merge_retained(topic: str, patch: Mapping[str, object]) -> Call:
+    return Call("PATCH", ("v1", "retained"), query={"topic": topic}, body=patch, is_repeatable=True)
 
 
 def _servers(

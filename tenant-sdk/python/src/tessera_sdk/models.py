@@ -3511,7 +3511,9 @@ class QueuedMessage(TypedDict):
     user_properties: NotRequired[list[UserProperty]]
     """The User Properties of MQTT 5, in their order."""
     version: str
-    """An opaque text. If it differs between two parts of a payload, the message was replaced meanwhile."""
+    """An opaque text. If it differs between two parts of a payload, the message was replaced meanwhile. The
+    `ETag` of a retained message is `"r<version>"`.
+    """
     error: NotRequired[str]
     """Among dead letters: why the target has rejected it. For people."""
     origin: NotRequired[MessageOrigin]
@@ -3814,6 +3816,12 @@ class RetainedMessagePut(TypedDict):
     """The Response Topic of MQTT 5."""
     user_properties: NotRequired[list[UserProperty] | None]
     """The User Properties of MQTT 5, in their order. At most 128."""
+
+
+RetainedPatch = dict[str, Any]
+"""The changes to a JSON object (RFC 7396). Objects are merged member by member, null removes a member, and
+any other value replaces it.
+"""
 
 
 class RetainedPurge(TypedDict):
@@ -4161,7 +4169,9 @@ class StoredMessage(TypedDict):
     user_properties: NotRequired[list[UserProperty]]
     """The User Properties of MQTT 5, in their order."""
     version: str
-    """An opaque text. If it differs between two parts of a payload, the message was replaced meanwhile."""
+    """An opaque text. If it differs between two parts of a payload, the message was replaced meanwhile. The
+    `ETag` of a retained message is `"r<version>"`.
+    """
 
 
 SubscriptionIdsAvailable = Literal["yes", "no"]

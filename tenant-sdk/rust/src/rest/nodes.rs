@@ -4,10 +4,12 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicUsize, Ordering};
 use std::time::Duration;
 
+use reqwest::Method;
 use serde::Serialize;
 use serde::de::DeserializeOwned;
 use tessera_api_types::{
     BatchResults, ErrorCode, MessageBatch, NewMessage, NewRequest, PublishResult, ReceivedMessage,
+    RetainedPatch,
 };
 
 use super::client::{Client, ClientBuilder, DEADLINE_DEFAULT, Request, Response};
@@ -175,6 +177,17 @@ impl NodeClient {
             self.inner.deadline.saturating_add(RESPONSE_WAIT_MAX),
         )
         .await
+    }
+
+    /// Merges a JSON object into the retained message of a topic. Writers of different members lose no update.
+    pub async fn merge_retained(
+        &self,
+        topic: &str,
+        patch: &RetainedPatch,
+    ) -> Result<PublishResult, Error> {
+        let path = PathAndQuery::new(&["v1", "retained"]).with("topic", topic);
+        let request = Request::of(Method::PATCH, path)?.json(patch)?;
+        self.send(request, self.inner.deadline).await
     }
 
     async fn send<T: DeserializeOwned>(

@@ -3218,7 +3218,10 @@ export interface QueuedMessage {
   topic: string;
   /** The User Properties of MQTT 5, in their order. */
   user_properties?: UserProperty[] | undefined;
-  /** An opaque text. If it differs between two parts of a payload, the message was replaced meanwhile. */
+  /**
+   * An opaque text. If it differs between two parts of a payload, the message was replaced meanwhile. The `ETag` of
+   * a retained message is `"r<version>"`.
+   */
   version: string;
   /** Among dead letters: why the target has rejected it. For people. */
   error?: string | undefined;
@@ -3567,6 +3570,12 @@ export interface RetainedMessagePut {
   user_properties?: UserProperty[] | null | undefined;
 }
 
+/**
+ * The changes to a JSON object (RFC 7396). Objects are merged member by member, null removes a member, and any
+ * other value replaces it.
+ */
+export type RetainedPatch = Record<string, unknown>;
+
 /** `POST /v1/tenants/{tenant}/retained/purge` */
 export interface RetainedPurge {
   /** The `next_cursor` of the call before, which had the same `filter` and `dry_run`. */
@@ -3906,7 +3915,10 @@ export interface StoredMessage {
   topic: string;
   /** The User Properties of MQTT 5, in their order. */
   user_properties?: UserProperty[] | undefined;
-  /** An opaque text. If it differs between two parts of a payload, the message was replaced meanwhile. */
+  /**
+   * An opaque text. If it differs between two parts of a payload, the message was replaced meanwhile. The `ETag` of
+   * a retained message is `"r<version>"`.
+   */
   version: string;
 }
 

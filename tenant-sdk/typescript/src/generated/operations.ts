@@ -6121,11 +6121,16 @@ export class Operations {
    * @param tenant Its id or slug.
    * @param topic The topic name, without wildcards.
    */
-  deleteRetainedMessage(tenant: string, topic: string, options: CallOptions = {}): Promise<Result<undefined>> {
+  deleteRetainedMessage(
+    tenant: string,
+    topic: string,
+    options: DeleteRetainedMessageParams = {},
+  ): Promise<Result<undefined>> {
     const call: Call = {
       method: "DELETE",
       path: ["v1", "tenants", tenant, "retained", "message"],
       query: { topic },
+      ifMatch: options.ifMatch,
       isRepeatable: false,
       signal: options.signal,
     };
@@ -6146,7 +6151,7 @@ export class Operations {
     tenant: string,
     topic: string,
     options: GetRetainedMessageParams = {},
-  ): Promise<Result<models.StoredMessage>> {
+  ): Promise<Versioned<models.StoredMessage>> {
     const call: Call = {
       method: "GET",
       path: ["v1", "tenants", tenant, "retained", "message"],
@@ -6154,14 +6159,45 @@ export class Operations {
       isRepeatable: true,
       signal: options.signal,
     };
-    return this.#transport.json(call);
+    return this.#transport.versioned(call);
+  }
+
+  /**
+   * Merges a JSON object into the retained message of a topic.
+   *
+   * Writers of different members lose no update. The result is published with RETAIN and QoS 1, and may have 256
+   * KiB. It keeps the properties of the former message, and its expiry begins anew. A topic without a message gets
+   * one. 422 if its message is no JSON object.
+   *
+   * `PATCH /v1/tenants/{tenant}/retained/message`
+   *
+   * @param tenant Its id or slug.
+   * @param topic The topic name, without wildcards.
+   */
+  mergeRetainedMessage(
+    tenant: string,
+    topic: string,
+    body: models.RetainedPatch,
+    options: MergeRetainedMessageParams = {},
+  ): Promise<Result<undefined>> {
+    const call: Call = {
+      method: "PATCH",
+      path: ["v1", "tenants", tenant, "retained", "message"],
+      query: { topic },
+      ifMatch: options.ifMatch,
+      ifNoneMatch: options.ifNoneMatch,
+      body,
+      isRepeatable: true,
+      signal: options.signal,
+    };
+    return this.#transport.nothing(call);
   }
 
   /**
    * Sets the retained message of a topic.
    *
    * The message is published with RETAIN, so subscribers get it, and the tenant's limits apply. The body may have
-   * 256 KiB.
+   * 256 KiB. A write that its condition refuses reaches no subscriber.
    *
    * `PUT /v1/tenants/{tenant}/retained/message`
    *
@@ -6172,12 +6208,14 @@ export class Operations {
     tenant: string,
     topic: string,
     body: WithPayload<models.RetainedMessagePut>,
-    options: CallOptions = {},
+    options: PutRetainedMessageParams = {},
   ): Promise<Result<undefined>> {
     const call: Call = {
       method: "PUT",
       path: ["v1", "tenants", tenant, "retained", "message"],
       query: { topic },
+      ifMatch: options.ifMatch,
+      ifNoneMatch: options.ifNoneMatch,
       body,
       isRepeatable: true,
       signal: options.signal,
@@ -8338,10 +8376,32 @@ export interface ListRetainedLevelsParams extends CallOptions {
   cursor?: string | undefined;
 }
 
+/** The options of {@link Operations.deleteRetainedMessage}. */
+export interface DeleteRetainedMessageParams extends CallOptions {
+  /** The `ETag` that was read: 412 if the topic has another message, or none. */
+  ifMatch?: string | undefined;
+}
+
 /** The options of {@link Operations.getRetainedMessage}. */
 export interface GetRetainedMessageParams extends CallOptions {
   /** The first byte of the payload to return: 0 unless given, or the `next_offset` of the part before. */
   offset?: number | undefined;
+}
+
+/** The options of {@link Operations.mergeRetainedMessage}. */
+export interface MergeRetainedMessageParams extends CallOptions {
+  /** The `ETag` that was read: 412 if the topic has another message, or none. */
+  ifMatch?: string | undefined;
+  /** With `*`, 412 if the topic has a message. */
+  ifNoneMatch?: string | undefined;
+}
+
+/** The options of {@link Operations.putRetainedMessage}. */
+export interface PutRetainedMessageParams extends CallOptions {
+  /** The `ETag` that was read: 412 if the topic has another message, or none. */
+  ifMatch?: string | undefined;
+  /** With `*`, 412 if the topic has a message. */
+  ifNoneMatch?: string | undefined;
 }
 
 /** The options of {@link Operations.purgeRetainedMessages}. */

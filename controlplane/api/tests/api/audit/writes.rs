@@ -370,6 +370,7 @@ async fn orders_to_nodes(t: &mut Trial<'_>) {
 async fn stored_messages_and_bans(t: &mut Trial<'_>) {
     let message = format!("{T}/retained/message?topic=a/b");
     t.write("put_retained_message", &message, json!({"payload": "tsk_payload"}), &["TO =retained/a/b"]).await;
+    t.write("merge_retained_message", &message, json!({"a": "tsk_payload"}), &["TO =retained/a/b"]).await;
     t.write("delete_retained_message", &message, NONE, &["TO =retained/a/b"]).await;
     t.write("purge_retained_messages", &format!("{T}/retained/purge"), json!({"filter": "a/#", "dry_run": true}), &[]).await;
     t.write("purge_retained_messages", &format!("{T}/retained/purge"), json!({"filter": "a/#"}), &["TO =retained/a/#"]).await;
@@ -424,9 +425,11 @@ fn member_of_a_cluster() -> impl Fn(&NodeRequest) -> NodeResponse + Send + Sync 
         NodeRequestKind::Backlog { .. } => NodeResponse::Backlog(Backlog::default()),
         NodeRequestKind::Cluster { .. } => NodeResponse::Cluster { status: NONE },
         NodeRequestKind::Stored { ref request } => crate::stored::respond(request),
-        NodeRequestKind::Publish(_) => NodeResponse::Published {
-            results: Ok(vec![Ok(tessera_tenancy::PublishOutcome::Accepted)]),
-        },
+        NodeRequestKind::Publish(_) | NodeRequestKind::WriteRetained(_) => {
+            NodeResponse::Published {
+                results: Ok(vec![Ok(tessera_tenancy::PublishOutcome::Accepted)]),
+            }
+        }
         NodeRequestKind::Backup { .. } => NodeResponse::Backup {
             response: BackupResponse::Done,
         },

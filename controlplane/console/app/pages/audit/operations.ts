@@ -65,6 +65,7 @@ export const TENANT_OPERATIONS: Operations = {
   publish_message: ["Published", "a message"],
   publish_batch: ["Published", "several messages"],
   put_retained_message: ["Set", "retained message"],
+  merge_retained_message: ["Changed", "retained message"],
   delete_retained_message: ["Deleted", "retained message"],
   purge_retained_messages: ["Purged", "retained messages"],
   get_retained_message: ["Read", "a retained message"],

@@ -1,5 +1,5 @@
 import { type ReactNode, useState } from "react";
-import type { StoredMessage, Tessera } from "tessera-sdk";
+import { ApiError, type StoredMessage, type Tessera } from "tessera-sdk";
 import { useTenant } from "../../api/context";
 import { InvalidField, unlessMissing } from "../../api/failure";
 import { useChangeSearch } from "../../api/search";
@@ -67,24 +67,26 @@ function RetainedForm({ initial, stored, isNew = false }: Props): ReactNode {
   const { id } = useTenant();
   const change = useChangeSearch();
   const [draft, bind] = useDraft(draftOf(initial));
-  const send = (api: Tessera): Promise<unknown> => api.putRetainedMessage(id, draft.topic, putOf(messageOf(draft)));
   const [editedVersion] = useState(stored?.version);
   const [conflict, setConflict] = useState<{ newer: StoredMessage | undefined }>();
-  // The API has no conditional write for a retained message. This leaves only the time between two requests.
-  const check = async (api: Tessera): Promise<void> => {
-    if (isNew || conflict) return;
-    const newer = (await unlessMissing(api.getRetainedMessage(id, draft.topic)))?.data;
-    if (newer?.version === editedVersion) return;
-    setConflict({ newer });
-    throw new InvalidField(
-      "/payload",
-      `The message was ${newer ? "replaced" : "deleted"} while you were editing. Nothing was saved.`,
-    );
+  const shownVersion = conflict ? conflict.newer?.version : editedVersion;
+  const send = async (api: Tessera): Promise<unknown> => {
+    const condition = shownVersion === undefined ? { ifNoneMatch: "*" } : { ifMatch: `"r${shownVersion}"` };
+    try {
+      return await api.putRetainedMessage(id, draft.topic, putOf(messageOf(draft)), isNew ? {} : condition);
+    } catch (error) {
+      if (!(error instanceof ApiError && error.status === 412)) throw error;
+      const newer = (await unlessMissing(api.getRetainedMessage(id, draft.topic)))?.data;
+      setConflict({ newer });
+      throw new InvalidField(
+        "/payload",
+        `The message was ${newer ? "replaced" : "deleted"} while you were editing. Nothing was saved.`,
+      );
+    }
   };
   return (
     <Form
       submit={conflict ? "Overwrite and publish" : "Save and publish"}
-      check={check}
       needs="messages:write"
       send={send}
       done="Message retained."

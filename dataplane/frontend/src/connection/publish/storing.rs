@@ -183,6 +183,7 @@ pub(super) fn refusal_of(refused: &Refused) -> PublishOutcome {
             return PublishOutcome::full(refused.to_string(), full.of.name(), full.max);
         }
         Refused::DiskFull => ReasonCode::QuotaExceeded,
+        Refused::OtherVersion => return PublishOutcome::other_version(refused.to_string()),
         Refused::Unstorable(_) => ReasonCode::UnspecifiedError,
     };
     PublishOutcome::refused(code, refused.to_string())

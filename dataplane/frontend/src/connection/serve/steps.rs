@@ -46,6 +46,9 @@ impl Serving {
             Step::WaitForRoom(publish) => return Box::pin(self.wait_for_room(publish)).await,
             Step::CatchUp => Box::pin(self.catch_up()).await?,
             Step::PublishQos2(publish) => return Box::pin(self.publish_qos2(publish)).await,
+            Step::PublishIf(publish, version) => {
+                return Box::pin(self.publish_if(publish, version)).await;
+            }
             Step::FanOut(first) if first.may_interleave => {
                 return Box::pin(self.fan_out_interleaved(*first)).await;
             }

@@ -18,6 +18,7 @@ use tessera_session::{Detail, Ticket};
 
 use super::replay::{Page, TopicReplay};
 use crate::state::config_lag::ConfigLag;
+use crate::stream::http_login::IF_VERSION_PROPERTY;
 use crate::tenant::store_batch::{Added, Outcomes};
 use crate::tenant::store_future::{DeliveryError, StoreOutcome, or_never_submitted};
 
@@ -117,6 +118,15 @@ impl PublishOutcome {
         let pairs = [("limit", name.to_owned()), ("value", value.to_string())];
         Self {
             code: ReasonCode::QuotaExceeded,
+            detail: Some(Box::new(detail(text, &pairs))),
+        }
+    }
+
+    /// Refused because of [`IF_VERSION_PROPERTY`].
+    pub(crate) fn other_version(text: String) -> Self {
+        let pairs = [(IF_VERSION_PROPERTY, String::new())];
+        Self {
+            code: ReasonCode::ImplementationSpecificError,
             detail: Some(Box::new(detail(text, &pairs))),
         }
     }

@@ -13,14 +13,14 @@ use tessera_inbox::{
     Target, WillNumber,
 };
 use tessera_mqtt::Qos;
-use tessera_retain::{PUTS_MAX, PutError, PutOutcome, PutRequest};
+use tessera_retain::{PUTS_MAX, PutError, PutOutcome, PutRequest, Version};
 use tessera_tenancy::LimitCode;
 use tokio::sync::oneshot;
 
 use self::spending::spend;
-use super::Walk;
 use super::backlog::{count_for_ended_sessions, count_not_stored, drive, is_unawaited};
 use super::share::give_to_group;
+use super::{Publication, Walk};
 use crate::clock::waited;
 use crate::diagnostics::Affected;
 use crate::metrics::DropReason;
@@ -194,28 +194,13 @@ impl Walk<'_> {
     /// wait for it.
     pub(super) fn retain(&mut self, publish: RetainedPublish) {
         self.submit_retained(publish);
-        let bytes = cost_of(&self.publication.message);
-        self.tenant.room.retained.spend(bytes);
-        if self.tenant.id.is_spread() {
-            spend(self.state, self.tenant, Total::RetainedMessages, 1);
-            spend(self.state, self.tenant, Total::RetainedBytes, bytes);
-        }
+        spend_retained(self.state, self.tenant, self.publication);
     }
 
     fn submit_retained(&mut self, publish: RetainedPublish) {
         let (state, tenant, publication) = (self.state, self.tenant, self.publication);
         self.fan_out.routed.stored_copies += 1;
-        let request = PutRequest {
-            message: Arc::new(publication.message.clone()),
-            waited: waited(&publication.message, publication.expires_at, self.now),
-            sent_at_ms: publication.expires_at.map(|_| state.environment.now_ms()),
-            writer: publication.writer,
-            bounds: retain_bounds(&tenant.limits),
-            has_room: self.fan_out.can_wait
-                && publication.message.qos > Qos::AtMostOnce
-                && lets_publishers_wait(&tenant.limits),
-            origin: publication.origin.as_ref().map(origin_for_retain),
-        };
+        let request = put_request(state, tenant, publication, self.fan_out.can_wait, self.now);
         let size = Size {
             parts: 1,
             parts_max: PUTS_MAX,
@@ -230,11 +215,63 @@ impl Walk<'_> {
             return;
         }
         let stored = tenant.puts.submit_before(send, || send(vec![put]));
-        self.wait_for(StoreFuture::boxed(async move {
-            let outcomes = within_deadline(stored.map(Ok::<_, DeliveryError>)).await?;
-            outcomes.first().cloned().unwrap_or(Ok(()))
-        }));
+        self.wait_for(StoreFuture::boxed(outcome_of_put(stored)));
     }
+}
+
+/// Stores a retained message that no receiver has yet, if its topic has this version. Its publisher has waited for room.
+pub(crate) async fn retain_if(
+    state: &Arc<FrontendState>,
+    tenant: &Arc<Tenant>,
+    (publication, publish): (&Publication, RetainedPublish),
+    version: Version,
+) -> Result<(), DeliveryError> {
+    let request = PutRequest {
+        if_version: Some(version),
+        ..put_request(state, tenant, publication, true, state.clock.now())
+    };
+    let (put, send) = (RetainedPut { request, publish }, |puts| {
+        send_puts(state, tenant, puts)
+    });
+    spend_retained(state, tenant, publication);
+    outcome_of_put(tenant.puts.submit_before(send, || send(vec![put]))).await
+}
+
+/// `can_wait`: the publisher would have waited for room.
+fn put_request(
+    state: &FrontendState,
+    tenant: &Tenant,
+    publication: &Publication,
+    can_wait: bool,
+    now: Duration,
+) -> PutRequest {
+    PutRequest {
+        message: Arc::new(publication.message.clone()),
+        waited: waited(&publication.message, publication.expires_at, now),
+        sent_at_ms: publication.expires_at.map(|_| state.environment.now_ms()),
+        writer: publication.writer,
+        bounds: retain_bounds(&tenant.limits),
+        has_room: can_wait
+            && publication.message.qos > Qos::AtMostOnce
+            && lets_publishers_wait(&tenant.limits),
+        origin: publication.origin.as_ref().map(origin_for_retain),
+        if_version: None,
+    }
+}
+
+fn spend_retained(state: &Arc<FrontendState>, tenant: &Arc<Tenant>, publication: &Publication) {
+    let bytes = cost_of(&publication.message);
+    tenant.room.retained.spend(bytes);
+    if tenant.id.is_spread() {
+        spend(state, tenant, Total::RetainedMessages, 1);
+        spend(state, tenant, Total::RetainedBytes, bytes);
+    }
+}
+
+/// For a retained message that has a command of its own.
+async fn outcome_of_put(stored: Pending<Result<(), DeliveryError>>) -> Result<(), DeliveryError> {
+    let outcomes = within_deadline(stored.map(Ok::<_, DeliveryError>)).await?;
+    outcomes.first().cloned().unwrap_or(Ok(()))
 }
 
 fn size_in_command(request: &InsertRequest) -> Size {
@@ -426,6 +463,7 @@ fn check_put(
             tenant.counts.report_limit(full.of, full.max, date_ms);
             Err(Refused::RetainedFull(full).into())
         }
+        PutOutcome::OtherVersion => Err(Refused::OtherVersion.into()),
         PutOutcome::Stored { .. }
         | PutOutcome::Cleared { .. }
         | PutOutcome::Expired

@@ -27,6 +27,7 @@ async fn store(harness: &Harness, tenant: u8, messages: impl IntoIterator<Item =
         bounds: RetainBounds::default(),
         has_room: false,
         origin: None,
+        if_version: None,
     });
     for some in requests.collect::<Vec<_>>().chunks(PUTS_MAX) {
         harness

@@ -169,5 +169,6 @@ fn put_of(stored: RetainedMessage) -> PutRequest {
         bounds: NO_BOUNDS,
         has_room: false,
         origin: None,
+        if_version: None,
     }
 }

@@ -6692,7 +6692,7 @@ class Operations:
         )
         return Pager(self._transport, call)
 
-    def delete_retained_message(self, tenant: str, /, *, topic: str) -> Response[None]:
+    def delete_retained_message(self, tenant: str, /, *, topic: str, if_match: str | None = None) -> Response[None]:
         """Removes the retained message of a topic.
 
         An empty message is published with RETAIN, so subscribers learn of it. 404 if the topic has no retained
@@ -6703,11 +6703,13 @@ class Operations:
         Args:
             tenant: Its id or slug.
             topic: The topic name, without wildcards.
+            if_match: The `ETag` that was read: 412 if the topic has another message, or none.
         """
         call = Call(
             "DELETE",
             ("v1", "tenants", tenant, "retained", "message"),
             query={"topic": topic},
+            if_match=if_match,
             is_repeatable=False,
         )
         return self._transport.send(call, read_nothing)
@@ -6719,7 +6721,7 @@ class Operations:
         *,
         topic: str,
         offset: int | None = None,
-    ) -> Response[models.StoredMessage]:
+    ) -> Versioned[models.StoredMessage]:
         """Gets the retained message of a topic, with up to 256 KiB of its payload.
 
         404 if the topic has none. Get the rest of a longer payload with `offset`.
@@ -6737,7 +6739,43 @@ class Operations:
             query={"topic": topic, "offset": offset},
             is_repeatable=True,
         )
-        return self._transport.send(call, read_json)
+        return self._transport.send(call, read_versioned)
+
+    def merge_retained_message(
+        self,
+        tenant: str,
+        body: models.RetainedPatch,
+        /,
+        *,
+        topic: str,
+        if_match: str | None = None,
+        if_none_match: str | None = None,
+    ) -> Response[None]:
+        """Merges a JSON object into the retained message of a topic.
+
+        Writers of different members lose no update. The result is published with RETAIN and QoS 1, and may have
+        256 KiB. It keeps the properties of the former message, and its expiry begins anew. A topic without a
+        message gets one. 422 if its message is no JSON object.
+
+        `PATCH /v1/tenants/{tenant}/retained/message`
+
+        Args:
+            tenant: Its id or slug.
+            topic: The topic name, without wildcards.
+            if_match: The `ETag` that was read: 412 if the topic has another message, or none.
+            if_none_match: With `*`, 412 if the topic has a message.
+            body: The members of `RetainedPatch`.
+        """
+        call = Call(
+            "PATCH",
+            ("v1", "tenants", tenant, "retained", "message"),
+            query={"topic": topic},
+            if_match=if_match,
+            if_none_match=if_none_match,
+            body=body,
+            is_repeatable=True,
+        )
+        return self._transport.send(call, read_nothing)
 
     def put_retained_message(
         self,
@@ -6745,24 +6783,30 @@ class Operations:
         /,
         *,
         topic: str,
+        if_match: str | None = None,
+        if_none_match: str | None = None,
         **body: Unpack[models.RetainedMessagePut],
     ) -> Response[None]:
         """Sets the retained message of a topic.
 
         The message is published with RETAIN, so subscribers get it, and the tenant's limits apply. The body may
-        have 256 KiB.
+        have 256 KiB. A write that its condition refuses reaches no subscriber.
 
         `PUT /v1/tenants/{tenant}/retained/message`
 
         Args:
             tenant: Its id or slug.
             topic: The topic name, without wildcards.
+            if_match: The `ETag` that was read: 412 if the topic has another message, or none.
+            if_none_match: With `*`, 412 if the topic has a message.
             **body: The members of `RetainedMessagePut`.
         """
         call = Call(
             "PUT",
             ("v1", "tenants", tenant, "retained", "message"),
             query={"topic": topic},
+            if_match=if_match,
+            if_none_match=if_none_match,
             body=body,
             is_repeatable=True,
         )

@@ -5,10 +5,11 @@
 use reqwest::Method;
 
 use crate::rest::api::Api;
-use crate::rest::call::{Call, TakesIdempotencyKey};
+use crate::rest::call::{Call, TakesIdempotencyKey, TakesIfMatch, TakesIfNoneMatch};
 use crate::rest::client::Response;
 use crate::rest::listing::Listing;
 use crate::rest::path::{PathAndQuery, query_text};
+use crate::rest::versioned::Versioned;
 use crate::types;
 
 impl Api<'_> {
@@ -75,15 +76,37 @@ impl Api<'_> {
         self,
         tenant: &str,
         topic: &str,
-    ) -> Call<types::StoredMessage, GetRetainedMessage> {
+    ) -> Call<Versioned<types::StoredMessage>, GetRetainedMessage> {
         let path = PathAndQuery::new(&["v1", "tenants", tenant, "retained", "message"]);
-        Call::new(self.client, Method::GET, path, Response::json).with("topic", topic)
+        Call::new(self.client, Method::GET, path, Response::versioned).with("topic", topic)
+    }
+
+    /// Merges a JSON object into the retained message of a topic.
+    ///
+    /// Writers of different members lose no update. The result is published with RETAIN and QoS 1, and may have 256 KiB. It
+    /// keeps the properties of the former message, and its expiry begins anew. A topic without a message gets one. 422 if
+    /// its message is no JSON object.
+    ///
+    /// `PATCH /v1/tenants/{tenant}/retained/message`
+    ///
+    /// - `tenant`: Its id or slug.
+    /// - `topic`: The topic name, without wildcards.
+    pub fn merge_retained_message(
+        self,
+        tenant: &str,
+        topic: &str,
+        body: &types::RetainedPatch,
+    ) -> Call<(), MergeRetainedMessage> {
+        let path = PathAndQuery::new(&["v1", "tenants", tenant, "retained", "message"]);
+        Call::new(self.client, Method::PATCH, path, |_| Ok(()))
+            .body(body)
+            .with("topic", topic)
     }
 
     /// Sets the retained message of a topic.
     ///
     /// The message is published with RETAIN, so subscribers get it, and the tenant's limits apply. The body may have 256
-    /// KiB.
+    /// KiB. A write that its condition refuses reaches no subscriber.
     ///
     /// `PUT /v1/tenants/{tenant}/retained/message`
     ///
@@ -144,20 +167,32 @@ impl Listing<types::RetainedLevel, ListRetainedLevels> {
 #[derive(Debug)]
 pub enum DeleteRetainedMessage {}
 
+impl TakesIfMatch for DeleteRetainedMessage {}
+
 /// The operation [`Api::get_retained_message`].
 #[derive(Debug)]
 pub enum GetRetainedMessage {}
 
-impl Call<types::StoredMessage, GetRetainedMessage> {
+impl Call<Versioned<types::StoredMessage>, GetRetainedMessage> {
     /// The first byte of the payload to return: 0 unless given, or the `next_offset` of the part before.
     pub fn offset(self, offset: u64) -> Self {
         self.with("offset", &query_text(offset))
     }
 }
 
+/// The operation [`Api::merge_retained_message`].
+#[derive(Debug)]
+pub enum MergeRetainedMessage {}
+
+impl TakesIfMatch for MergeRetainedMessage {}
+impl TakesIfNoneMatch for MergeRetainedMessage {}
+
 /// The operation [`Api::put_retained_message`].
 #[derive(Debug)]
 pub enum PutRetainedMessage {}
+
+impl TakesIfMatch for PutRetainedMessage {}
+impl TakesIfNoneMatch for PutRetainedMessage {}
 
 /// The operation [`Api::purge_retained_messages`].
 #[derive(Debug)]

@@ -1,4 +1,4 @@
-//! Requests with `match: any` take turns on their response topic, because nothing else tells their responses apart.
+//! Some requests take turns on a topic.
 //!
 //! Those of this node wait in a queue. The first one asks the front end for the lock, which holds on all nodes.
 
@@ -27,50 +27,69 @@ use crate::subscriptions::Correlation;
 const PAUSE_MIN: Duration = Duration::from_millis(10);
 const PAUSE_MAX: Duration = Duration::from_millis(160);
 
+/// Why requests take turns. Each purpose has its own locks.
+#[derive(Debug, Clone, Copy)]
+pub(crate) enum Purpose {
+    /// Nothing else tells the responses to requests with `match: any` apart.
+    Response,
+    /// Subscribers must get the versions of a retained message in their order.
+    RetainedWrite,
+}
+
 /// A tenant, and the name of a lock.
 type Key = (TenantId, TopicName);
 type Queue = tokio::sync::Mutex<QueueEntry>;
 
-/// The queue of each response topic for which requests of this node wait.
+/// The queue of each topic for which requests of this node wait.
 #[derive(Debug, Clone, Default)]
-pub(crate) struct ResponseQueues(Arc<Mutex<HashMap<Key, Weak<Queue>>>>);
+pub(crate) struct TopicQueues(Arc<Mutex<HashMap<Key, Weak<Queue>>>>);
 
 /// Removes a queue when its last request has left.
 #[derive(Debug)]
 struct QueueEntry {
-    queues: ResponseQueues,
+    queues: TopicQueues,
     key: Key,
 }
 
-/// No other request with `match: any` is published for the response topic until this is dropped.
-pub(crate) struct ResponseLock {
+/// No other request with the same purpose and topic has its turn until this is dropped.
+pub(crate) struct TopicLock {
     _on_all_nodes: Subscribed,
     _on_this_node: OwnedMutexGuard<QueueEntry>,
 }
 
-impl ResponseQueues {
-    /// Waits for the request's turn, but only for half of its time, so that the device has the other half.
+impl TopicQueues {
+    /// Waits for the request's turn, but only for half of its time, so that its work has the other half.
     pub(crate) async fn lock(
         &self,
         client: &Arc<Client>,
-        topic: &TopicName,
+        (purpose, topic): (Purpose, &TopicName),
         deadline: Instant,
-    ) -> Result<ResponseLock, MessageError> {
-        let (login, name) = (&client.accepted(deadline).await?.login, lock_name(topic)?);
+    ) -> Result<TopicLock, MessageError> {
+        let (login, name) = (
+            &client.accepted(deadline).await?.login,
+            lock_name(purpose, topic)?,
+        );
         let locking = async {
             let on_this_node = self
                 .queue((login.tenant(), name.clone()))
                 .lock_owned()
                 .await;
-            Ok(ResponseLock {
+            Ok(TopicLock {
                 _on_all_nodes: lock_on_all_nodes(client, &name, deadline).await?,
                 _on_this_node: on_this_node,
             })
         };
         let give_up_at = deadline - deadline.saturating_duration_since(Instant::now()) / 2;
         timeout_at(give_up_at, locking).await.unwrap_or_else(|_| {
-            let detail = "nothing was published: requests with `match: any` take turns on their `response_topic`, and this \
-                one has not had its turn within half of `timeout_seconds`";
+            let detail = match purpose {
+                Purpose::Response => {
+                    "nothing was published: requests with `match: any` take turns on their `response_topic`, and this \
+                     one has not had its turn within half of `timeout_seconds`"
+                }
+                Purpose::RetainedWrite => {
+                    "nothing was published: the writes of a retained message take turns, and too many others were waiting"
+                }
+            };
             Err(MessageError::new(MessageErrorCode::RateLimited, detail))
         })
     }
@@ -117,9 +136,15 @@ async fn lock_on_all_nodes(
 }
 
 /// It is short and has one level, so that it fits the tenant's limits on filters.
-fn lock_name(topic: &TopicName) -> Result<TopicName, MessageError> {
+fn lock_name(purpose: Purpose, topic: &TopicName) -> Result<TopicName, MessageError> {
     let mut name = RESPONSE_LOCK_PREFIX.to_owned();
-    URL_SAFE_NO_PAD.encode_string(&Sha256::digest(topic.as_bytes())[..9], &mut name);
+    // No topic has a wildcard.
+    let prefix = match purpose {
+        Purpose::Response => "",
+        Purpose::RetainedWrite => "#",
+    };
+    let hash = Sha256::new_with_prefix(prefix).chain_update(topic.as_bytes());
+    URL_SAFE_NO_PAD.encode_string(&hash.finalize()[..9], &mut name);
     TopicName::try_from(name.as_str()).map_err(|error| refusal::not_sent(&error.to_string()))
 }
 
@@ -130,13 +155,13 @@ mod tests {
     /// Nodes of different versions must take the same lock.
     #[test]
     fn the_name_of_a_lock_is_golden() {
-        let name = lock_name(&TopicName::try_from("abc").unwrap()).unwrap();
+        let name = lock_name(Purpose::Response, &TopicName::try_from("abc").unwrap()).unwrap();
         assert_eq!(name.as_str(), "$http-lock-ungWv48Bz-pB");
     }
 
     #[test]
     fn each_tenant_has_its_own_queue_which_ends_with_its_last_request() {
-        let (queues, name) = (ResponseQueues::default(), TopicName::try_from("t").unwrap());
+        let (queues, name) = (TopicQueues::default(), TopicName::try_from("t").unwrap());
         let held =
             [1, 1, 2].map(|byte| queues.queue((TenantId::from_bytes([byte; 16]), name.clone())));
         assert_eq!(queues.0.lock().len(), 2);
