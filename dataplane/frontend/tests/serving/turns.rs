@@ -165,7 +165,8 @@ async fn a_ping_does_not_wait_for_a_fleet_that_fetches_its_firmware() {
     for hello in [Hello::new(ACME, "any"), Hello::persistent(ACME, "any")] {
         let harness = Harness::start().await;
         harness.change(set_tenant(ACME, LimitValues::UNSET));
-        let (mut factory, piece) = (harness.device().await, "x".repeat(64 * 1024));
+        let mut factory = harness.connected(&Hello::new(ACME, "factory")).await;
+        let piece = "x".repeat(64 * 1024);
         for number in 0..PIECES {
             factory.retain(&format!("firmware/{number}"), &piece).await;
         }

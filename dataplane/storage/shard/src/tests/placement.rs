@@ -47,8 +47,12 @@ impl DerefMut for PlacedCluster {
 impl PlacedCluster {
     /// Node 1, with one counter for each tenant.
     async fn begin(seed: u64) -> Self {
+        Self::begin_in(Cluster::simulated(seed)).await
+    }
+
+    async fn begin_in(cluster: Cluster) -> Self {
         let mut placed = Self {
-            cluster: Cluster::simulated(seed),
+            cluster,
             layout: watch::Sender::default(),
         };
         placed.cluster.begin(&[1], RANGES).await;
@@ -190,7 +194,9 @@ fn a_node_that_leaves_gives_everything_away_also_if_it_voted_alone() {
 #[test]
 fn a_node_that_has_led_a_range_and_lost_its_replica_finds_the_leader_without_a_pause() {
     simulate(async {
-        let mut cluster = PlacedCluster::begin(63).await;
+        let mut cluster = Cluster::simulated(63);
+        cluster.has_gateways = true;
+        let mut cluster = PlacedCluster::begin_in(cluster).await;
         cluster.join(2).await;
         cluster.until_members(&[1], &[2]).await;
         let store = cluster.nodes[&1].store.clone();
@@ -198,6 +204,8 @@ fn a_node_that_has_led_a_range_and_lost_its_replica_finds_the_leader_without_a_p
         propose().await.unwrap();
         cluster.set(1, PlacementState::Leaving);
         until(|| (store.shards().count() == 0).then_some(())).await;
+        // The gateway asks for the leaders once a second.
+        tokio::time::sleep(Duration::from_secs(2)).await;
         let began = Instant::now();
         propose().await.unwrap();
         let pause = cluster.options(1).timing.heartbeat / 2;
