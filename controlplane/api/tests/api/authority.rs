@@ -250,7 +250,7 @@ fn call(
         ("credential", &belongings.credential),
         ("api_key", &belongings.api_key),
     ];
-    let call = request(rig, operation, &names).header("if-match", "*");
+    let call = with_if_match(request(rig, operation, &names), operation, "*");
     match key {
         Some(key) => call.by(key),
         None => call,
@@ -280,4 +280,12 @@ pub(crate) fn request(rig: &Rig, operation: &Operation, names: &[(&str, &str)]) 
         body["organization"] = (*name).into();
     }
     call.json(&body)
+}
+
+/// An operation that takes no `If-Match` refuses it, whoever calls.
+fn with_if_match(call: Call, operation: &Operation, etag: &str) -> Call {
+    match operation.parameters().any(|name| name == "If-Match") {
+        true => call.header("if-match", etag),
+        false => call,
+    }
 }

@@ -45,6 +45,10 @@ async fn a_put_creates_only_once_or_refuses_the_header() {
             continue;
         }
         put("\"r1\"").refused(400, "malformed_request").await;
+        // Only a node can decide that. The tests of `tessera-http` check it.
+        if id == "put_retained_message" {
+            continue;
+        }
         let mut both = join_all([put("*").send(), put("*").send()]).await;
         both.sort_by_key(|response| response.status);
         assert!(

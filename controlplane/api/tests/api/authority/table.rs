@@ -2,7 +2,7 @@
 
 use serde_json::{Value, json};
 
-use super::{request, without_name};
+use super::{request, with_if_match, without_name};
 use crate::document::{Operation, operations};
 use crate::rig::{Organization, Rig, Tenant, TestResponse};
 
@@ -233,7 +233,7 @@ impl World {
             ("operation", &self.operation),
             ("user", &self.member),
         ];
-        let mut call = request(&self.rig, operation, &names).header("if-match", STALE);
+        let mut call = with_if_match(request(&self.rig, operation, &names), operation, STALE);
         if let Some(secret) = secret {
             call = call.by(secret);
         } else {
