@@ -17,7 +17,7 @@ from urllib.parse import parse_qsl
 
 FOLDER = Path(__file__).resolve().parent
 BODIES = FOLDER / "bodies.json"
-NODE_CALLS = {"publish", "publish_batch", "request"}
+NODE_CALLS = {"publish", "publish_batch", "request", "merge_retained"}
 API_LOGIN = "Bearer tsk_test"
 NODE_LOGIN = "Basic " + base64.b64encode(b"acme.backend:secret").decode()
 # So small that lines and characters are split between chunks.
