@@ -76,7 +76,7 @@ impl Serving {
                 may_have_packets = true;
                 continue;
             }
-            let wake = match self.turn.end() || self.session.inbox.is_between_turns {
+            let wake = match self.turn.end() || self.session.completions.is_between_turns() {
                 true => Box::pin(self.wait_for_turn()).await?,
                 false => self.wait().await?,
             };

@@ -12,7 +12,6 @@ use tokio::time::sleep;
 use tokio_util::task::AbortOnDropHandle;
 
 use crate::connection::Session;
-use crate::connection::session::completions::Completion;
 use crate::connection::turn::BYTES_PER_UNIT;
 use crate::state::FrontendState;
 
@@ -52,14 +51,14 @@ impl Taken {
 impl Session {
     /// Takes no more stored messages for a while, if these have ended a turn.
     pub(super) fn pause_after(&mut self, state: &Arc<FrontendState>, taken: &Taken) {
-        if !taken.ends_turn() || std::mem::replace(&mut self.inbox.is_between_turns, true) {
+        if !taken.ends_turn() || self.completions.is_between_turns() {
             return;
         }
         // Reading and checking them costs as much as writing them.
         let units = (2 * taken.bytes / BYTES_PER_UNIT) as u64;
         let line = state.throttle.bulk_line(self.tenant.limits.payer());
         let is_inbox_congested = taken.is_inbox_congested;
-        self.completions.push(async move {
+        self.completions.push_pause_between_turns(async move {
             match line.filter(|_| units > 0) {
                 Some(line) => {
                     // In a task of its own, because others wait for it, also while this future is not polled.
@@ -71,7 +70,6 @@ impl Session {
             if is_inbox_congested {
                 sleep(CONGESTED_PAUSE).await;
             }
-            Completion::NextTurn
         });
     }
 }

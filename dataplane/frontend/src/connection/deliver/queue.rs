@@ -35,7 +35,7 @@ impl Session {
         if !new.is_empty() {
             send_current_values(state, &self.tenant, &self.outbox, &new);
         }
-        if self.inbox.is_between_turns {
+        if self.completions.is_between_turns() {
             return false;
         }
         // Each has a turn of its own, so that neither waits for the end of the other.

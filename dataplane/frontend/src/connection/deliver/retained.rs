@@ -174,7 +174,7 @@ impl Session {
     pub(crate) fn can_send_retained(&self) -> bool {
         let is_pending = |replays: &Replays| !replays.pending.is_empty();
         self.replay.open().is_some_and(is_pending)
-            && !self.inbox.is_between_turns
+            && !self.completions.is_between_turns()
             && self.has_room_for_retained()
     }
 
@@ -470,7 +470,7 @@ impl Serving {
             self.session.replay.set_at_once(None);
             self.write()?;
 
-            let is_between_turns = self.session.inbox.is_between_turns;
+            let is_between_turns = self.session.completions.is_between_turns();
             let has_more = |replays: &Replays| replays.is_reading || is_between_turns;
             if !self.session.replay.open().is_some_and(has_more) || self.is_blocked() {
                 return Ok(());

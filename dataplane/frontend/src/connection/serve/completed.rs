@@ -57,7 +57,7 @@ impl Serving {
             Completion::Fetched(fetch) => self.session.note_fetched(&self.state, &fetch),
             Completion::Loaded(payload) => self.session.note_loaded(&self.state, payload),
             Completion::SkipPauseOver => self.session.inbox.is_fetch_suspended = false,
-            Completion::NextTurn => self.session.inbox.is_between_turns = false,
+            Completion::NextTurn => {}
             Completion::DenialsFinal(below) => self.session.note_denials_final(below),
             Completion::Retained(page) => {
                 match self.state.retain.is_remote() {

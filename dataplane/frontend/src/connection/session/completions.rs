@@ -169,6 +169,8 @@ struct Waiting {
     others: Option<FuturesUnordered<Pending>>,
     /// The oldest first.
     batches: SmallVec<BatchedPublishes, 1>,
+    /// One of them is [`Completion::NextTurn`].
+    is_between_turns: bool,
 }
 
 /// The publishes of a connection that wait for the same command, and for nothing else.
@@ -194,6 +196,21 @@ impl Completions {
         } else {
             waiting.others.get_or_insert_default().push(pending);
         }
+    }
+
+    /// No stored messages are taken until this pause is over.
+    pub(crate) fn push_pause_between_turns(
+        &mut self,
+        pause: impl Future<Output = ()> + Send + 'static,
+    ) {
+        self.push(pause.map(|()| Completion::NextTurn));
+        self.0.get_or_insert_default().is_between_turns = true;
+    }
+
+    pub(crate) fn is_between_turns(&self) -> bool {
+        self.0
+            .as_ref()
+            .is_some_and(|waiting| waiting.is_between_turns)
     }
 
     /// Adds a publish that waits for nothing but a command that it shares with others.
@@ -232,6 +249,7 @@ impl Completions {
             return Poll::Pending;
         };
         let polled = waiting.poll_next(cx);
+        waiting.is_between_turns &= !matches!(polled, Poll::Ready(Completion::NextTurn));
         if waiting.is_empty() {
             self.0 = None;
         }

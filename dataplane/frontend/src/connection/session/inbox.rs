@@ -39,8 +39,6 @@ pub(crate) struct InboxSession {
     /// The next fetch waits for a completion: of a fetch on another node, of a large payload, of a confirmation of denials, or
     /// of a pause.
     pub(crate) is_fetch_suspended: bool,
-    /// No messages are taken from the queue or the retained ones until [`Completion::NextTurn`](super::completions::Completion::NextTurn).
-    pub(crate) is_between_turns: bool,
     /// The client has got all messages of the queue, and has room for more. Only then the time of a delivery is measured.
     pub(crate) is_caught_up: bool,
     /// The inbox knows, or is being told, that all messages below this number are acknowledged.
@@ -73,7 +71,6 @@ impl InboxSession {
             resumed_below: attached.sent_below,
             available: true,
             is_fetch_suspended: false,
-            is_between_turns: false,
             is_caught_up: false,
             acknowledged_below: attached.cursor,
             acknowledging: false,
