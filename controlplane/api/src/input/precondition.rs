@@ -1,7 +1,7 @@
 //! `If-Match`: the version that the caller has read. `If-None-Match: *`: a write may only create.
 
 use axum::http::request::Parts;
-use axum::http::{HeaderMap, Method, header};
+use axum::http::{HeaderMap, HeaderValue, Method, header};
 use serde_json::Value;
 use tessera_api_types::ErrorCode;
 use tessera_api_types::headers::etag;
@@ -27,9 +27,17 @@ pub(crate) fn check_conditions(
     if method.is_safe() {
         return Ok(());
     }
+    // `If-Match: *` asks only that the target exists, and only a PUT goes on without one.
+    let is_met = |name: &str, value: &HeaderValue| {
+        name == "If-Match" && value == "*" && method != Method::PUT
+    };
     for name in ["If-Match", "If-None-Match"] {
+        let is_conditional = headers
+            .get_all(name)
+            .iter()
+            .any(|value| !is_met(name, value));
         let mut parameters = operation["parameters"].as_array().into_iter().flatten();
-        if headers.contains_key(name) && !parameters.any(|parameter| parameter["name"] == name) {
+        if is_conditional && !parameters.any(|parameter| parameter["name"] == name) {
             let detail = format!("this operation does not support the header `{name}`");
             return Err(ApiError::malformed(detail));
         }

@@ -257,7 +257,7 @@ async fn the_conditions_of_a_write_go_to_the_node_and_no_other_write_ignores_one
         ),
         (rig.delete(&format!("{T}/clients/none")), "If-Match"),
     ] {
-        call.header(name, "*")
+        call.header(name, if name == "If-Match" { "\"r7\"" } else { "*" })
             .refused(400, "malformed_request")
             .await;
     }
